@@ -78,6 +78,28 @@ export const KEY_ROWS = {
     [...models.authorities.anchors()].map(({ facts }) => {
       return { id: facts.sha256, subject: facts.subject, notAfterMs: facts.notAfter };
     }),
+  publicRootSettings: ({ publicRoots: { store } }) =>
+    store.version === 0
+      ? []
+      : [
+          {
+            id: 'settings',
+            ...store.settings,
+            list: store.origin?.name ?? null,
+            asOfMs: store.origin?.asOf ?? null,
+          },
+        ],
+  publicRoots: ({ publicRoots: { store } }) =>
+    store.roots.map(({ sha256, subject, publicKeySha256, needsApproval, distrustAfter }) => ({
+      id: sha256,
+      subject,
+      trust: store.distrustedKeys.includes(publicKeySha256)
+        ? 'distrusted'
+        : needsApproval
+          ? 'pending'
+          : 'trusted',
+      distrustAfterMs: distrustAfter,
+    })),
   timeStampServers: (models) =>
     models.timeStamps.servers.map(({ url, user, policy, trusted }) => ({
       id: url,

@@ -32,6 +32,7 @@ import {
   ConnectionPolicyProjection,
   DirectoriesProjection,
   KeySearchProjection,
+  PublicRootsProjection,
   SharedCertificatesProjection,
   TimeStampsProjection,
 } from './single-streams.ts';
@@ -40,7 +41,7 @@ import { UpgradeProjection } from './upgrade.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** The snapshot format. Increment it whenever a projection's rows, or a domain state that they hold, change shape. */
-export const READ_MODELS_FORMAT = 35;
+export const READ_MODELS_FORMAT = 36;
 
 interface SavedModels {
   readonly position: bigint;
@@ -60,6 +61,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly partnerKeys: PartnerKeysProjection;
   readonly people = this.#add(new PeopleProjection());
   readonly authorities = this.#add(new AuthoritiesProjection());
+  readonly publicRoots = this.#add(new PublicRootsProjection());
   readonly policy = this.#add(new PolicyProjection());
   readonly operators = this.#add(new OperatorsProjection());
   readonly ownRoles = this.#add(new CustomRolesProjection());

@@ -18,6 +18,11 @@ import {
   connectionPolicyDecider,
 } from '#domain/mail/connection-rules/connection-policy.ts';
 import {
+  PUBLIC_ROOTS_STREAM,
+  type PublicRoots,
+  publicRootsDecider,
+} from '#domain/pki/certificates/public-roots.ts';
+import {
   TIME_STAMP_STREAM,
   type TimeStampServers,
   timeStampDecider,
@@ -38,6 +43,17 @@ export class KeySearchProjection extends StreamProjection<KeySearch> {
   }
 
   get search(): KeySearch {
+    return this.state;
+  }
+}
+
+/** The public root CAs that are trusted for S/MIME. */
+export class PublicRootsProjection extends StreamProjection<PublicRoots> {
+  constructor() {
+    super(PUBLIC_ROOTS_STREAM, publicRootsDecider);
+  }
+
+  get store(): PublicRoots {
     return this.state;
   }
 }

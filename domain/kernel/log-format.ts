@@ -85,6 +85,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
     'OfflineChangesMerged PdfPasswordSet:2 ' +
       'RuleBookDraftSaved:4 RuleBookPublished:4 ' +
       'FailoverDrillFinished ' +
+      'PublicRootsConfigured PublicRootsUpdated PublicRootTrusted PublicRootDistrusted ' +
       'ExternalIssuerSet:2 ExternalIssuerRemoved:2 ' +
       'SharedCertificateUploaded SharedCertificateRemoved SharedCertificateOrdered SharedCertificateOrderEnded ' +
       'SharedCertificateAttemptBegun SharedCertificateAttemptFailed SharedCertificateIssued ServerCertificateRemoved ' +

@@ -145,6 +145,11 @@ export const router = createRouter({
       () => import('../pages/certificates/authorities/authorities-page.tsx'),
       'AuthoritiesPage',
     ),
+    page(
+      '/certificates/trusted',
+      () => import('../pages/certificates/trusted/trusted-page.tsx'),
+      'TrustedPage',
+    ),
     recovery,
     page(
       '/certificates/conflicts',

@@ -156,6 +156,12 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
       example: 'ca request --out issuing.csr --reason "company root"',
       load: () => import('./commands/ca.ts'),
     },
+    roots: {
+      summary: 'Public root CAs for S/MIME',
+      default: 'status',
+      example: 'roots update certdata.txt --dry-run',
+      load: () => import('./commands/roots.ts'),
+    },
     profiles: {
       summary: 'Certificate profiles',
       default: 'list',

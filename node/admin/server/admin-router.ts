@@ -31,6 +31,7 @@ import { hsmKeysRouter } from '#node/admin/features/pki/hsm-keys/hsm-keys-router
 import { importsRouter } from '#node/admin/features/pki/imports/imports-router.ts';
 import { keySearchRouter } from '#node/admin/features/pki/key-search/key-search-router.ts';
 import { masterKeyRouter } from '#node/admin/features/pki/master-key/master-key-router.ts';
+import { publicRootsRouter } from '#node/admin/features/pki/public-roots/public-roots-router.ts';
 import { timeStampsRouter } from '#node/admin/features/pki/time-stamps/time-stamps-router.ts';
 import { decisionsRouter } from '#node/admin/features/policy/decisions/decisions-router.ts';
 import { noticesRouter } from '#node/admin/features/policy/notices/notices-router.ts';
@@ -69,6 +70,7 @@ export const adminRouter = router({
   approvals: approvalsRouter,
   imports: importsRouter,
   keySearch: keySearchRouter,
+  publicRoots: publicRootsRouter,
   authorities: authoritiesRouter,
   issuance: issuanceRouter,
   issuers: issuersRouter,

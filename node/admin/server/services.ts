@@ -49,6 +49,8 @@ import { hsmKeysService } from '#node/admin/features/pki/hsm-keys/hsm-keys-servi
 import { importsService } from '#node/admin/features/pki/imports/imports-service.ts';
 import { keySearchService } from '#node/admin/features/pki/key-search/key-search-service.ts';
 import { masterKeyService } from '#node/admin/features/pki/master-key/master-key-service.ts';
+import { rootMaintenance } from '#node/admin/features/pki/public-roots/maintain-roots.ts';
+import { publicRootsService } from '#node/admin/features/pki/public-roots/public-roots-service.ts';
 import { timeStampsService } from '#node/admin/features/pki/time-stamps/time-stamps-service.ts';
 import { decisionsService } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { noticesService } from '#node/admin/features/policy/notices/notices-service.ts';
@@ -157,6 +159,11 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   const policy = policyService(deps, dryRunner);
   const cloud = cloudService(deps, queryGateways);
   const tls = serverCertificates(deps);
+  const publicRoots = rootMaintenance({
+    ...deps,
+    mayDownload: !settings.tryOut && process.env.SEALGATE_TEST_NO_ROOT_DOWNLOAD === undefined,
+    leads: () => deps.cluster.leads('public-roots'),
+  });
   const alertSources: AlertSources = {
     // One line for each feature that raises its own alerts (docs/development/developing.md).
     checkpointStamps: checkpointStampAlerts(models),
@@ -166,6 +173,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     system: systemAlerts(deps),
     serverCertificates: tls.alerts,
     network: networkAlerts(applianceDaemon()),
+    publicRoots: publicRoots.alerts,
     settings: sharedSettings.alerts,
     serviceAddress: addressAlerts(deps.address),
     upgrade: upgradeAlerts(models),
@@ -181,6 +189,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     imports: importsService(deps),
     approvals: approvalsService(deps, access),
     keySearch: keySearchService(deps),
+    publicRoots: publicRootsService(deps),
     authorities: authoritiesService({ ...deps, authority }),
     issuance: issuanceService(deps),
     issuers: issuersService(deps),
@@ -234,6 +243,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     upgrading,
     tls,
     sharedSettings,
+    publicRoots,
     stop: () => tls.stop().then(() => dryRunner.stop()),
   };
 }

@@ -104,7 +104,7 @@ export const start: StartProcess = async (context) => {
     queryGateways,
     queue,
   };
-  const { services, trace, drill, upgrading, tls, sharedSettings, within } = shutdown.add(
+  const { services, trace, drill, upgrading, tls, sharedSettings, publicRoots, within } = shutdown.add(
     createServices(sources, ACCESS_RULES),
   );
   const answerEndpoints = endpointsHandler(context);
@@ -154,6 +154,7 @@ export const start: StartProcess = async (context) => {
     alerts,
     ...sharedSettings.jobs,
     ...address.jobs,
+    publicRoots.job,
     ...adminJobs(sources, upgrading, tls),
   ]);
   shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));

@@ -14,7 +14,7 @@ import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.t
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { addressesOf, domainsNamed } from '#node/formats/crypto/x509/mail-usage.ts';
-import { pathsOf } from '#node/formats/crypto/x509/path-builder.ts';
+import { type CertificatePath, pathsOf } from '#node/formats/crypto/x509/path-builder.ts';
 import { allowsUsage, type PathUsage } from '#node/formats/crypto/x509/path-validation.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
@@ -25,6 +25,7 @@ import { issuersWithoutStatus } from './issuers-without-status.ts';
 import { chainOf, missingIssuers } from './missing-issuers.ts';
 import { isRevokedFor, noPath, type PathVerdict, pathVerdict } from './path-verdict.ts';
 import { type CertificateValidator, LookupFailed } from './port.ts';
+import { type PublicTrust, publicTrust } from './public-trust.ts';
 
 const VERDICT_MS = 5 * 60_000; // A revocation takes effect within five minutes of `validate` learning of it.
 const UNKNOWN_MS = 10_000; // Short: `validate` spaces out its own requests, and a download may finish at any time.
@@ -61,7 +62,9 @@ export function certificateValidator(
 ): CertificateValidator {
   let revision = '';
   let anchors = new CertificatePool();
-  let timeStampAnchors = anchors; // Also includes the CAs trusted only for time stamps.
+  let privateAnchors = anchors; // Without the public roots, which are trusted only for mail.
+  let timeStampAnchors = anchors; // The private anchors, and the CAs trusted only for time stamps.
+  let publicRoots: PublicTrust | undefined;
   /** Keyed by fingerprint, so that each is parsed only once. A company with many partners has thousands. */
   let partnersAuthorities = new Map<string, X509Certificate>();
   let authorities = new CertificatePool();
@@ -73,6 +76,7 @@ export function certificateValidator(
       models.authorities.revision,
       models.certificates.authoritiesRevision,
       models.timeStamps.version,
+      models.publicRoots.store.version,
       validate.revision,
     ].join(' ');
 
@@ -86,9 +90,11 @@ export function certificateValidator(
     const read = ({ facts }: { facts: { der: string } }): X509Certificate => readDer(facts.der);
     const own = [...models.authorities.authorities()].map(read);
     const roots = own.filter(({ isSelfIssued }) => isSelfIssued);
-    anchors = new CertificatePool([...[...models.authorities.anchors()].map(read), ...roots]);
+    privateAnchors = new CertificatePool([...[...models.authorities.anchors()].map(read), ...roots]);
+    publicRoots = publicTrust(models);
+    anchors = new CertificatePool([...privateAnchors.all(), ...publicRoots.anchors]);
     const timeStampCas = models.timeStamps.servers.flatMap(({ trusted }) => trusted.map(readDer));
-    timeStampAnchors = new CertificatePool([...anchors.all(), ...timeStampCas]);
+    timeStampAnchors = new CertificatePool([...privateAnchors.all(), ...timeStampCas]);
     const accepted = models.certificates.authorities().filter((item) => !isRefused(item));
     refusedAuthorities = new CertificatePool(models.certificates.authorities().filter(isRefused).map(read));
     const before = partnersAuthorities;
@@ -153,7 +159,15 @@ export function certificateValidator(
   async function validateByPath(query: ValidationRequest): Promise<ValidationResult> {
     const { leaf, others: suppliedCertificates, usage, atMs, provenAtMs, below: allowedAnchors } = query;
     const trusted = usage === 'time-stamp' ? timeStampAnchors : anchors;
+    const operatorsAnchors = privateAnchors;
+    const publicRules = trusted === anchors && !allowedAnchors ? publicRoots : undefined;
+    let isDistrusted = false;
     const constraints = {
+      faultOf(path: CertificatePath) {
+        const fault = operatorsAnchors.has(path.at(-1)!) ? null : (publicRules?.faultOf(path) ?? null);
+        isDistrusted ||= fault?.problem === 'distrusted';
+        return fault;
+      },
       usage,
       atMs,
       anchors: allowedAnchors ? new CertificatePool(allowedAnchors) : trusted,
@@ -172,7 +186,7 @@ export function certificateValidator(
       statuses.push(...pathStatuses);
       return pathStatuses;
     });
-    if (verdict.problem !== 'not-trusted') return { ...verdict, statuses };
+    if (verdict.problem !== 'not-trusted' || isDistrusted) return { ...verdict, statuses };
     const chain = chainOf(leaf, intermediates);
     if (usage === 'sign' && !allowedAnchors) onUntrusted(leaf, chain.at(-1)!);
     const [issuerProblem] = problems;

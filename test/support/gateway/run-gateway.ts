@@ -96,6 +96,7 @@ export async function runGateway(
       env: {
         ...process.env,
         NODE_COMPILE_CACHE: COMPILE_CACHE,
+        SEALGATE_TEST_NO_ROOT_DOWNLOAD: '1',
         SEALGATE_LOG_LEVEL: process.env.SEALGATE_TEST_LOG_LEVEL ?? 'warn',
       },
     });

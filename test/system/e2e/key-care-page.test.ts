@@ -22,7 +22,7 @@ describe('the key store', () => {
   after(() => stage?.dispose());
 
   it('offers a CA that arrived with signed mail, with its fingerprint', async () => {
-    await page.goto(`${web.url}/certificates/authorities`);
+    await page.goto(`${web.url}/certificates/trusted`);
     const row = page.getByRole('region', { name: 'Verwaltungs-PKI Ausstellende Stelle 7' });
     await row.getByText('d4d4 d4d4').waitFor();
     await row.getByRole('button', { name: 'Trust' }).click();

@@ -502,7 +502,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 35, shape: '985a524a26944b65daba3be7ebca03d3b2036a096d8868efa63743e6b1e4bbf9' },
+      { format: 36, shape: '473563a0ee765c111166ea5796349cd7e0df2e9c9bfb9f1a1bb70cde686dcc41' },
     );
   });
 });

@@ -4,6 +4,7 @@ import { type PageTab, PageTabs } from '../../auth/page-tabs.tsx';
 const TABS: readonly PageTab[] = [
   { to: '/certificates', name: 'all', needs: 'certificates.list' },
   { to: '/certificates/conflicts', name: 'conflicts', needs: 'certificates.conflicts' },
+  { to: '/certificates/trusted', name: 'trusted', needs: 'publicRoots.list' },
   { to: '/certificates/ending', name: 'ending', needs: 'certificates.endings' },
   { to: '/certificates/servers', name: 'servers', needs: 'keySearch.state' },
   { to: '/certificates/authorities', name: 'authorities', needs: 'authorities.list' },

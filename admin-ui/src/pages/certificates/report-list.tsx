@@ -1,10 +1,15 @@
 /** The entries of an imported file, with the details to verify with the owner and the reason for any rejection. */
 import { Group, Stack, Text } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
 import type { ImportReport } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
 import { certificateLink, TextLink } from '../../components/links.tsx';
 import { Caption, ItemTitle, LongText, StatusBadge, type Tone } from '../../components/text.tsx';
 import { formatFingerprint, formatValidity } from './certificate-text.ts';
+import { TrustButton } from './trust-button.tsx';
+import { privateCasQuery } from './trust-queries.ts';
 
 export const OUTCOME_TONES: Record<ImportReport['entries'][number]['outcome'], Tone> = {
   new: 'calm',
@@ -40,7 +45,11 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
                 )}
               </LongText>
               {entry.about && <EntryDetails about={entry.about} />}
-              {entry.note !== '' && <Caption long>{entry.note}</Caption>}
+              {entry.what === 'authority' ? (
+                <AuthorityNote entry={entry} />
+              ) : (
+                entry.note !== '' && <Caption long>{entry.note}</Caption>
+              )}
             </div>
             <StatusBadge tone={OUTCOME_TONES[entry.outcome]}>
               {t(`importOutcome.${entry.outcome}`)}
@@ -49,6 +58,23 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
         ))}
       </Stack>
     </section>
+  );
+}
+
+/** Offers to trust an imported CA. Once it is trusted, the note of the import is out of date. */
+function AuthorityNote({ entry: { id, name, note } }: { entry: ImportReport['entries'][number] }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { data } = useQuery({ ...privateCasQuery, enabled: can('authorities.private') });
+  const known = data?.find((row) => row.id === id);
+  if (known?.state === 'trusted') return <Caption>{t('undecided.trusted.done')}</Caption>;
+  return (
+    <>
+      {note !== '' && <Caption long>{note}</Caption>}
+      {known?.state === 'untrusted' && can('certificates.setTrust') && (
+        <TrustButton id={known.id} name={name} trust="trusted" procedure={api.certificates.setTrust} />
+      )}
+    </>
   );
 }
 

@@ -15,6 +15,7 @@ import { ButtonLink } from '../../components/links.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
+import { PendingCasNotice, PublicRootsNotice } from '../certificates/trust-notices.tsx';
 import { AlertLink, AlertList } from '../system/alerts/alert-text.tsx';
 import { BackupCard } from '../system/backup/backup-status.tsx';
 import { useSetup } from '../system/setup/use-setup.ts';
@@ -37,6 +38,8 @@ export function OverviewPage() {
           <Stack gap="lg">
             <Health overview={overview} />
             <AlertList alarms={overview.alarms} />
+            <PendingCasNotice />
+            {can('publicRoots.configure') && <PublicRootsNotice offerOnly />}
             {session.mailbox && can('setup.carryOut') && <SetupOffer />}
             {session.mailbox && can('mailbox.list') && <FirstSteps />}
             <Figures status={overview.status} />

@@ -29,6 +29,8 @@ const SECTIONS: Readonly<Record<StateSection, readonly [title: string, fields: s
   keys: ['own keys', 'id owner technology usage state'],
   authorities: ['own CAs', 'id subject crlNumber revokedSerials notAfterMs'],
   anchors: ['trusted CAs', 'id subject notAfterMs'],
+  publicRootSettings: ['settings of the public roots', 'enabled additions list asOfMs'],
+  publicRoots: ['public roots', 'id subject trust distrustAfterMs'],
   operators: ['operators', 'id name roles state'],
   consent: ['actions that need four-eyes approval', 'id'],
   pdfPairs: ['PDF passwords', 'id origin sinceMs expiresAtMs untilMs passwords'],

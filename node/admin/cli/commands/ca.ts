@@ -145,6 +145,18 @@ export const commands: Commands = {
     },
   }),
 
+  'ca private': command({
+    summary: "List other organisations' CAs that you have imported, trusted or distrusted",
+    details: 'For public CAs, see `roots list`.',
+    supportsAt: true,
+    run: listRows((api) => api.authorities.private.query(), {
+      id: (r) => r.id,
+      state: (r) => r.state,
+      expires: (r) => formatDate(r.notAfterMs),
+      name: (r) => r.name,
+    }),
+  }),
+
   'ca pending': command({
     summary: 'List CAs seen in signed mail that await a trust decision',
     run: listRows((api) => api.authorities.undecided.query(), {

@@ -94,6 +94,12 @@ const KINDS: Readonly<Record<AlertCode, Kind>> = {
   'mails-damaged': local('/mails/held', 'quarantine list'),
   'mails-held': local('/mails/held', 'quarantine list'),
   'keys-undecided': shared('/certificates', 'certs --search {{address}}, then certs trust or certs distrust'),
+  'public-roots-stale': shared('/certificates/trusted', 'roots update [FILE] --reason TEXT'),
+  'public-roots-not-updated': local('/certificates/trusted', 'roots update --dry-run'),
+  'public-roots-pending': shared(
+    '/certificates/trusted',
+    'roots list --search pending, then roots trust or roots distrust',
+  ),
   'cloud-not-proven': local('/mail-flow/cloud'),
   'authority-list-ending': shared('/certificates/authorities', 'ca list, then ca load-key'),
   'authority-list-incomplete': shared('/certificates/authorities', 'ca load-key'),

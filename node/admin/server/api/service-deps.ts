@@ -79,6 +79,7 @@ const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
   'nobody-to-do': ['not-allowed', 'No user in this scope has a certificate to replace.'],
   'one-is-under-way': ['conflict', 'A reissue is already in progress. Finish or cancel it first.'],
   'none-is-under-way': ['unknown', 'No reissue is in progress.'],
+  'doubtful-root-list': ['conflict', 'The root list has changed in the meantime. Preview the update again.'],
   'no-draft': ['unknown', 'There is no draft.'],
   'built-in-role': ['already-known', 'A built-in role has this name. Choose another.'],
   'role-is-held': ['not-allowed', 'This role is assigned to operators. Give them other roles first.'],

@@ -14,6 +14,8 @@ const SIGNATURES_MAX = 64; // Bounds the worst case at about 5 ms of verificatio
 export interface PathRequest extends PathRequirements {
   readonly anchors: CertificatePool;
   readonly intermediates: CertificatePool;
+  /** Further checks for a path that is valid by RFC 5280. */
+  readonly faultOf?: (path: CertificatePath) => PathFault | null;
 }
 
 /** Leaf first, anchor last. */
@@ -49,6 +51,7 @@ const FAULT_PRIORITY: Readonly<Record<PathProblem, number>> = {
   'wrong-usage': 4,
   'not-yet-valid': 5,
   expired: 5,
+  distrusted: 6,
 };
 
 class Search {
@@ -64,7 +67,7 @@ class Search {
     const { anchors, intermediates } = this.#request;
     const last = path.at(-1)!;
     if (anchors.has(last)) {
-      const fault = validatePath(path, this.#request);
+      const fault = validatePath(path, this.#request) ?? this.#request.faultOf?.(path);
       if (fault) this.#recordFault(fault);
       else yield path;
     }

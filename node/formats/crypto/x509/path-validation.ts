@@ -22,6 +22,7 @@ export type PathProblem =
   | 'wrong-usage'
   | 'name-constraints'
   | 'policy'
+  | 'distrusted' // by an operator, or by the root's distrust date
   | 'unknown-critical-extension';
 
 export interface PathFault {

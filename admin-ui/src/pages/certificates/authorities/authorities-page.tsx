@@ -22,7 +22,6 @@ import { IssuersCard } from './issuers-card.tsx';
 import { ProfilesCard } from './profiles-card.tsx';
 import { ReissueCard } from './reissue-card.tsx';
 import { CompanyRootCard, RootKeyCard } from './root-cards.tsx';
-import { UndecidedCard } from './undecided-card.tsx';
 
 export function AuthoritiesPage() {
   const { t } = useTranslation();
@@ -59,7 +58,6 @@ export function AuthoritiesPage() {
               ]}
               renderRow={(row) => <AuthorityItem key={row.authorityId} row={row} />}
             />
-            <UndecidedCard />
             {can('domainKeys.list') && <DomainKeysCard />}
             <ProfilesCard />
             <IssuersCard />

@@ -1,5 +1,5 @@
 /** Key conflicts. Each newly received key is shown next to the one in use, so that the operator can decide between them. */
-import { Button, Group, SimpleGrid, Text } from '@mantine/core';
+import { Button, Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { IconCircleCheck } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -14,6 +14,7 @@ import { BodyText, Caption, ItemTitle, LongText } from '../../../components/text
 import { CertificateTabs } from '../certificate-tabs.tsx';
 import { formatFingerprint, formatValidity, shortName } from '../certificate-text.ts';
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
+import { PendingCasNotice } from '../trust-notices.tsx';
 
 interface PendingDecision {
   readonly conflict: Conflict;
@@ -27,21 +28,24 @@ export function ConflictsPage() {
     <>
       <PageHeader title={t('conflicts.title')} lead={t('conflicts.lead')} />
       <CertificateTabs />
-      <PagedList
-        title={t('conflicts.list')}
-        placeholder={t('conflicts.placeholder')}
-        queryKey={['certificates', 'conflicts']}
-        fetchPage={(request) => api.certificates.conflicts.query(request)}
-        columns={[
-          { label: t('list.address'), value: (row) => row.address, order: 'address' },
-          { label: t('conflicts.inUse'), value: (row) => row.inUse?.fingerprint ?? null },
-          { label: t('conflicts.came'), value: (row) => row.came.fingerprint },
-        ]}
-        renderRow={(conflict: Conflict) => (
-          <ConflictItem key={conflict.came.id} conflict={conflict} onDecide={setDeciding} />
-        )}
-        empty={<EmptyList icon={IconCircleCheck} topic="conflicts.none" />}
-      />
+      <Stack gap="md">
+        <PendingCasNotice />
+        <PagedList
+          title={t('conflicts.list')}
+          placeholder={t('conflicts.placeholder')}
+          queryKey={['certificates', 'conflicts']}
+          fetchPage={(request) => api.certificates.conflicts.query(request)}
+          columns={[
+            { label: t('list.address'), value: (row) => row.address, order: 'address' },
+            { label: t('conflicts.inUse'), value: (row) => row.inUse?.fingerprint ?? null },
+            { label: t('conflicts.came'), value: (row) => row.came.fingerprint },
+          ]}
+          renderRow={(conflict: Conflict) => (
+            <ConflictItem key={conflict.came.id} conflict={conflict} onDecide={setDeciding} />
+          )}
+          empty={<EmptyList icon={IconCircleCheck} topic="conflicts.none" />}
+        />
+      </Stack>
       {deciding && (
         <DecisionDialog
           certificate={deciding.conflict.came}

@@ -10,6 +10,7 @@ import { RadioGroupField } from '../../../components/fields.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { useForm } from '../../../components/use-form.ts';
+import { PublicRootsNotice } from '../../certificates/trust-notices.tsx';
 import {
   RestartNotice,
   SettingsDifference,
@@ -79,6 +80,7 @@ export function ApplyStep({ state, onNext }: StepProps) {
         <RadioGroupField label={t('setup.mode.label')} {...form.field('mode')} choices={modes} />
       )}
       <QueryResult query={plan}>{(data) => <Changes plan={data} />}</QueryResult>
+      <PublicRootsNotice />
       <TextInput
         label={t('reason.label')}
         description={t('reason.help')}

@@ -1,7 +1,11 @@
-/** Creates the first operator of a new gateway: `admin`, with a generated password that the caller displays once. */
+/**
+ * Creates the first operator of a new gateway: `admin`, with a generated password that the caller displays once. The
+ * defaults that apply only to new installations are recorded with it.
+ */
 import { randomUUID } from 'node:crypto';
 import { operatorDecider, operatorStream } from '#domain/admin/operators/operator.ts';
 import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
+import { enablePublicRoots } from '#node/admin/features/pki/public-roots/maintain-roots.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -27,6 +31,7 @@ export async function ensureFirstOperator(
   const policy = { secondFactor: false, confirmDangerous: true };
   if (maxReadableFormat() >= SIGN_IN_FORMAT)
     await execute(ledger, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy, at: atMs }, meta());
+  await enablePublicRoots(ledger, atMs);
   const command = {
     type: 'AddOperator',
     operatorId: FIRST_OPERATOR,

@@ -57,6 +57,8 @@ export const authoritiesRouter = router({
       ctx.services.authorities.lendKey(fileOf(input), actorOf(ctx, input.reason)),
     ),
 
+  private: readAuthorities.query(({ ctx }) => ctx.services.authorities.private()),
+
   undecided: read({
     access: 'authorities',
     alsoIn: ['certificates'],

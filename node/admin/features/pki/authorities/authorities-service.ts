@@ -7,6 +7,7 @@ import { withApproval } from '#node/admin/features/access/approvals/require-appr
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { importCertificate } from '#node/admin/features/pki/certificates/import-certificate.ts';
+import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { trustCertificate } from '#node/admin/features/pki/certificates/trust-certificate.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -29,6 +30,7 @@ import { attributeValues, type DistinguishedName } from '#node/formats/crypto/x5
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
 import type { RootKeyRefusal, RootKeyResult } from '#node/pki/ca/root-key.ts';
+import { publicStanding } from '#node/pki/validation/public-trust.ts';
 import type { SeenAuthority } from '#node/pki/validation/untrusted-authorities.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 
@@ -69,6 +71,16 @@ export interface UndecidedAuthority {
   readonly lastAtMs: number;
 }
 
+/** Another organisation's CA that an operator has imported or decided on. */
+export interface PrivateAuthority {
+  /** `smime/<sha256 hex>` of its certificate. */
+  readonly id: string;
+  readonly name: string;
+  readonly notAfterMs: number;
+  /** `untrusted`: imported, but neither it nor a CA above it is trusted. */
+  readonly state: 'trusted' | 'untrusted' | 'distrusted' | 'revoked' | 'expired';
+}
+
 export interface KeyFileRequest {
   readonly p12: Uint8Array;
   readonly password: string;
@@ -106,11 +118,28 @@ export function undecidedMethods(deps: AuthoritiesDeps) {
   };
 }
 
+/** Omits our own CAs, and intermediate CAs that are trusted through their root. */
+function listPrivate(deps: ServiceDeps): PrivateAuthority[] {
+  const { models } = deps;
+  const own = new Set([...models.authorities.authorities()].map(({ facts }) => facts.sha256));
+  return models.certificates.authorities().flatMap((known) => {
+    const { sha256, subject: name, notAfter: notAfterMs } = known.facts;
+    if (own.has(sha256) || known.origin === 'own-ca') return [];
+    const row = (state: PrivateAuthority['state']) => [{ id: `smime/${sha256}`, name, notAfterMs, state }];
+    if (known.status === 'revoked') return row('revoked');
+    if (known.trust === 'distrusted') return row('distrusted');
+    const isAnchor = models.authorities.anchor(sha256)?.status === 'trusted';
+    if (!isAnchor && (known.origin !== 'operator' || isTrustedAuthority(models, known))) return [];
+    return row(notAfterMs < clockOf(deps) ? 'expired' : isAnchor ? 'trusted' : 'untrusted');
+  });
+}
+
 async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promise<SeenAuthority[]> {
-  const isDecided = ({ sha256 }: SeenAuthority): boolean => {
+  const isDecided = ({ sha256, der }: SeenAuthority): boolean => {
     const known = models.certificates.get(sha256);
     const isTrusted = models.authorities.anchor(sha256)?.status === 'trusted';
-    return isTrusted || known?.trust === 'distrusted' || known?.status === 'revoked';
+    if (isTrusted || known?.trust === 'distrusted' || known?.status === 'revoked') return true;
+    return publicStanding(models, [readCertificate(fromBase64Url(der))]) !== null;
   };
   const seenBy = (await queryGateways({ ask: 'authorities' })).flatMap(({ sources }) => sources ?? []);
   const all = new Map<string, SeenAuthority>();
@@ -176,6 +205,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
   return {
     /** The root comes first. */
     list: () => listAuthorities(deps),
+    private: async (): Promise<readonly PrivateAuthority[]> => listPrivate(deps),
     /**
      * Creates the next issuing CA under the root and makes it current. The first call also creates one for the other
      * purpose. Returns the IDs. Rejects with `conflict` if another gateway does this at the same time.

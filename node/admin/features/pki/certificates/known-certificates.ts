@@ -7,6 +7,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
+import { publicStanding } from '#node/pki/validation/public-trust.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
@@ -36,16 +37,17 @@ export function findCertificate(models: ReadModels, sha256: string): KnownCertif
   );
 }
 
-/** Whether an operator trusts this CA or one above it. */
+/** Whether this CA or one above it is trusted, by an operator or as a public root. */
 export function isTrustedAuthority(
   models: ReadModels,
   authority: Pick<KnownCertificate, 'status' | 'trust' | 'origin' | 'facts'>,
 ): boolean {
-  const issuers = knownIssuerChain(models, readCertificate(fromBase64Url(authority.facts.der)));
+  const certificate = readCertificate(fromBase64Url(authority.facts.der));
+  const issuers = knownIssuerChain(models, certificate);
   for (const item of [authority, ...issuers.map(({ sha256 }) => findCertificate(models, sha256))]) {
     if (item === null) return true; // A trust anchor without its own record.
     if (item.status === 'revoked' || item.trust === 'distrusted') return false;
     if (item.trust === 'trusted' || item.origin === 'own-ca') return true;
   }
-  return false;
+  return publicStanding(models, [certificate, ...issuers]) === 'trusted';
 }

@@ -4,7 +4,7 @@ import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { companyCertifier } from '#node/pki/ca/company-key.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
@@ -19,7 +19,13 @@ export async function trustCertificate(
   trust: 'trusted' | 'distrusted',
   by: Actor,
 ): Promise<void> {
-  const { sha256, der, subject, notAfter, usages } = known.facts;
+  const { sha256, der, subject, notAfter, usages, publicKeySha256 } = known.facts;
+  if (trust === 'trusted' && deps.models.publicRoots.store.distrustedKeys.includes(publicKeySha256)) {
+    throw new AdminRefusal(
+      'not-allowed',
+      'This CA is distrusted as a public root. Trust it there first: sealgate roots trust',
+    );
+  }
   if (usages.includes('ca') && (trust === 'trusted' || deps.models.authorities.anchor(sha256))) {
     const command =
       trust === 'trusted'

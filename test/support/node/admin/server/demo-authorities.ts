@@ -82,6 +82,14 @@ export function demoAuthorities(perform: (name: string, by: Actor) => void): Aut
       perform('lend the key', by);
       return { untilMs: nowMs + 3_600_000 };
     },
+    private: async () => [
+      {
+        id: `smime/${'f6'.repeat(32)}`,
+        name: 'CN=Partner Root',
+        notAfterMs: nowMs + 900 * DAY,
+        state: 'trusted',
+      },
+    ],
     undecided: async () => undecided,
     async decide({ id, trust }, by) {
       perform(`${trust} ${id.slice(0, 10)}`, by);

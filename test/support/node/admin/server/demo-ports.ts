@@ -52,6 +52,7 @@ import { demoMachine } from './demo-machine.ts';
 import { demoNotices } from './demo-notices.ts';
 import { demoPast } from './demo-past.ts';
 import { demoPdf } from './demo-pdf.ts';
+import { demoPublicRoots } from './demo-public-roots.ts';
 import { demoEndings, demoRecoverable } from './demo-recoverable.ts';
 import { demoSetup } from './demo-setup.ts';
 import { demoSignIn } from './demo-sign-in.ts';
@@ -476,6 +477,7 @@ export function demoPorts(state: DemoState): AdminServices {
         };
       },
     },
+    publicRoots: demoPublicRoots(NOW, done),
     authorities: demoAuthorities(done),
     issuance: demoIssuance(done),
     issuers: demoIssuers(NOW, done),

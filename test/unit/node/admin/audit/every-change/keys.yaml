@@ -61,6 +61,15 @@ external-request/a@x.example:
   - ExternallyRequested: *request
   - ExternalRequestAnswered: { certificate: aa, notAfter: 9 }
   - ExternalRequestErased: {}
+policy/public-roots:
+  - PublicRootsUpdated:
+      origin: { kind: file, name: roots.csv, asOf: 1 }
+      added: [{ sha256: aa, subject: CN=CA, publicKeySha256: kk, needsApproval: true, distrustAfter: null }]
+      removed: []
+      changed: []
+  - PublicRootsConfigured: { enabled: true, additions: approved, url: null }
+  - PublicRootTrusted: { sha256: aa, subject: CN=CA, publicKeySha256: kk }
+  - PublicRootDistrusted: { sha256: aa, subject: CN=CA, publicKeySha256: kk }
 policy/time-stamps:
   - TimeStampServerSet: { url: u, user: { name: us, password: SECRET1 }, policy: null, trusted: [] }
   - TimeStampServerSet: { url: u, user: { name: us, password: SECRET2 }, policy: null, trusted: [] }

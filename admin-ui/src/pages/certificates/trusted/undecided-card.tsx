@@ -1,6 +1,6 @@
 /** CAs seen in signed mail that are awaiting a trust decision. */
 
-import { Button, Group, Text } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -13,7 +13,9 @@ import { formatDate, RelativeTime } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
 import { BodyText, Hint, LongText, RowTitle } from '../../../components/text.tsx';
-import { formatFingerprint, formatValidity, shortName } from '../certificate-text.ts';
+import { formatValidity, shortName } from '../certificate-text.ts';
+import { Fingerprint } from '../trust-button.tsx';
+import { undecidedQuery } from '../trust-queries.ts';
 
 interface PendingDecision {
   readonly row: UndecidedAuthority;
@@ -23,10 +25,7 @@ interface PendingDecision {
 export function UndecidedCard() {
   const { t } = useTranslation();
   const [deciding, setDeciding] = useState<PendingDecision | null>(null);
-  const query = useQuery({
-    queryKey: ['authorities', 'undecided'],
-    queryFn: () => api.authorities.undecided.query(),
-  });
+  const query = useQuery(undecidedQuery);
   const decide = async (reason: string): Promise<void> => {
     if (deciding === null) return;
     const { row, trust } = deciding;
@@ -54,7 +53,7 @@ export function UndecidedCard() {
         onClose={() => setDeciding(null)}
         onConfirm={decide}
         success={t(`undecided.${dialogTrust}.done`)}
-        invalidates={[['authorities'], ['certificates']]}
+        invalidates={[['certificates']]}
       >
         {deciding && <Fingerprint id={deciding.row.id} />}
       </ReasonDialog>
@@ -92,14 +91,5 @@ function UndecidedItem({ row, onDecide }: { row: UndecidedAuthority; onDecide(on
         </Group>
       )}
     </section>
-  );
-}
-
-/** Shown in groups, so that it can be read out over the telephone. */
-function Fingerprint({ id }: { id: string }) {
-  return (
-    <Text size="xs" className="sg-long">
-      SHA-256 <code>{formatFingerprint(id.replace('smime/', ''))}</code>
-    </Text>
   );
 }

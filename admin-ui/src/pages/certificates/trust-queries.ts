@@ -1,0 +1,17 @@
+/** The queries behind the Trusted CAs page, which other pages summarise. */
+import { api } from '../../api/client.ts';
+
+export const publicRootsQuery = {
+  queryKey: ['certificates', 'public-roots'],
+  queryFn: () => api.publicRoots.list.query(),
+};
+
+export const privateCasQuery = {
+  queryKey: ['certificates', 'private-cas'],
+  queryFn: () => api.authorities.private.query(),
+};
+
+export const undecidedQuery = {
+  queryKey: ['certificates', 'undecided-cas'],
+  queryFn: () => api.authorities.undecided.query(),
+};

@@ -1,0 +1,131 @@
+/** Updates of the public root list: a dialog that previews and applies one, and the history of all. */
+import { Checkbox, FileInput, Group, Stack } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { TextError } from '../../../api/error-text.ts';
+import type { RootListUpdate } from '../../../api/types.ts';
+import { actionProps, SecondaryButton } from '../../../components/buttons.tsx';
+import { fileAsBase64 } from '../../../components/files.ts';
+import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
+import { formatDate, formatDateTime } from '../../../components/format.tsx';
+import { ListCard } from '../../../components/lists.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { useAction } from '../../../components/use-action.ts';
+import { shortName } from '../certificate-text.ts';
+import '../../policy/policy.css';
+
+const TONES = { added: 'good', pending: 'warn', removed: 'bad', 'distrust-date': 'warn' } as const;
+
+function Changes({ changes }: Pick<RootListUpdate, 'changes'>) {
+  const { t } = useTranslation();
+  return (
+    <Stack gap={4}>
+      {changes.length === 0 && <BodyText>{t('publicRoots.noChanges')}</BodyText>}
+      {changes.map(({ change, id, subject, distrustAfterMs }) => (
+        <Group key={id} justify="space-between" align="flex-start" wrap="nowrap">
+          <div style={{ minWidth: 0 }}>
+            <LongText>{shortName(subject)}</LongText>
+            <Caption long>
+              {id.slice(0, 22)}
+              {distrustAfterMs !== null &&
+                ` · ${t('publicRoots.distrustAfter', { day: formatDate(distrustAfterMs) })}`}
+            </Caption>
+          </div>
+          <StatusBadge tone={TONES[change]}>{t(`publicRoots.change.${change}`)}</StatusBadge>
+        </Group>
+      ))}
+    </Stack>
+  );
+}
+
+export function UpdateDialog({ canDownload, onClose }: { canDownload: boolean; onClose(): void }) {
+  const { t } = useTranslation();
+  const [file, setFile] = useState<File | null>(null);
+  const [force, setForce] = useState(false);
+  const source = async () =>
+    file
+      ? { file: { name: file.name, base64: await fileAsBase64(file), modifiedAtMs: file.lastModified } }
+      : {};
+  const preview = useAction(async () => api.publicRoots.update.mutate({ ...(await source()), dryRun: true }));
+  const { concerns = [], digest: expected } = preview.data ?? {};
+  const apply = async (reason: string): Promise<void> => {
+    const result = await api.publicRoots.update.mutate({ ...(await source()), expected, force, reason });
+    if (!result.applied) throw new TextError(`publicRoots.concern.${result.concerns[0]}`);
+  };
+  const choose = (chosen: File | null): void => {
+    setFile(chosen);
+    setForce(false);
+    preview.reset();
+  };
+  return (
+    <ReasonDialog
+      {...dialogTexts(t, 'publicRoots.update')}
+      size="lg"
+      blocked={!preview.data || (concerns.length > 0 && !force)}
+      onClose={onClose}
+      onConfirm={apply}
+      success={t('publicRoots.update.done')}
+      invalidates={[['certificates']]}
+    >
+      <FileInput
+        label={t('publicRoots.update.file')}
+        description={canDownload ? t('publicRoots.update.orDownload') : undefined}
+        accept=".csv,.txt"
+        value={file}
+        onChange={choose}
+        clearable
+      />
+      <Group>
+        <SecondaryButton {...actionProps(preview)} disabled={!file && !canDownload}>
+          {t('publicRoots.update.preview')}
+        </SecondaryButton>
+      </Group>
+      <ErrorNotice error={preview.error} />
+      {concerns.map((concern) => (
+        <Notice key={concern} tone="warn">
+          {t(`publicRoots.concern.${concern}`)}
+        </Notice>
+      ))}
+      {preview.data && <Changes changes={preview.data.changes} />}
+      {concerns.length > 0 && (
+        <Checkbox
+          label={t('publicRoots.update.force')}
+          checked={force}
+          onChange={({ currentTarget }) => setForce(currentTarget.checked)}
+        />
+      )}
+    </ReasonDialog>
+  );
+}
+
+export function HistoryCard() {
+  const { t } = useTranslation();
+  const { data = [] } = useQuery({
+    queryKey: ['certificates', 'root-updates'],
+    queryFn: () => api.publicRoots.history.query(),
+  });
+  if (data.length === 0) return null;
+  return (
+    <ListCard
+      title={t('publicRoots.history')}
+      rows={data}
+      columns={[
+        { label: t('list.name'), value: (row) => row.origin.name },
+        { label: t('reason.label'), value: (row) => row.reason },
+      ]}
+      renderRow={({ position, atMs, actor, reason, origin, changes }) => (
+        <div key={position} className="sg-row">
+          <RowTitle long>{origin.name}</RowTitle>
+          <Caption long>{[formatDateTime(atMs), actor, reason].join(' · ')}</Caption>
+          <details className="sg-details">
+            <summary>{t('publicRoots.changes', { count: changes.length })}</summary>
+            <Changes changes={changes} />
+          </details>
+        </div>
+      )}
+    />
+  );
+}

@@ -1,0 +1,206 @@
+/**
+ * The public root store: a maintained list of root CAs that are trusted for S/MIME only, and the operators' decisions
+ * about them. These roots are not trust anchors in the sense of trust-anchor.ts, so nothing else relies on them.
+ *
+ * Stream `policy/public-roots`. An update is recorded as its difference from the previous list.
+ */
+import type { Base64Url } from '#domain/kernel/canonical-json.ts';
+import { accept, type Decider, type Instant, refuse, type Timed } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+
+export const PUBLIC_ROOTS_STREAM = 'policy/public-roots';
+
+/** Mozilla's roots with the email trust bit, as reported by the Common CA Database. */
+export const CCADB_URL =
+  'https://ccadb.my.salesforce-sites.com/mozilla/IncludedRootsDistrustSMIMEPEMCSV?TrustBitsInclude=Email';
+
+export interface RootName {
+  readonly sha256: string;
+  readonly subject: string;
+}
+
+export interface PublicRoot extends RootName {
+  readonly publicKeySha256: string;
+  readonly der: Base64Url;
+  readonly notBefore: Instant;
+  readonly notAfter: Instant;
+  /** Certificates whose validity begins after this time are not trusted. */
+  readonly distrustAfter: Instant | null;
+}
+
+export interface ListOrigin {
+  readonly kind: 'snapshot' | 'download' | 'file';
+  /** The NSS version, the URL or the file name. */
+  readonly name: string;
+  /** When the list was current. */
+  readonly asOf: Instant;
+}
+
+export interface RootList {
+  readonly origin: ListOrigin;
+  readonly roots: readonly PublicRoot[];
+}
+
+export interface PublicRootSettings {
+  readonly enabled: boolean;
+  /** `approved`: a new root is trusted only after an operator has approved it. */
+  readonly additions: 'automatic' | 'approved';
+  /** Where updates are downloaded from. Null turns downloads off. */
+  readonly url: string | null;
+}
+
+export interface ListedRoot extends PublicRoot {
+  readonly needsApproval: boolean;
+}
+
+export interface ListChanges {
+  readonly added: readonly ListedRoot[];
+  readonly removed: readonly RootName[];
+  readonly changed: readonly (RootName & {
+    readonly before: Instant | null;
+    readonly distrustAfter: Instant | null;
+  })[];
+}
+
+/** Why a list is applied only if an operator insists. */
+export type ListConcern = 'much-shorter' | 'older';
+
+export interface PublicRoots {
+  readonly settings: PublicRootSettings;
+  /** When the store was last turned on. */
+  readonly enabledAt: Instant | null;
+  readonly origin: ListOrigin | null;
+  readonly roots: readonly ListedRoot[];
+  /** The fingerprints of roots that an update removed. */
+  readonly removed: readonly string[];
+  /** By public key, so that the decision also covers cross-certificates and reissued roots. */
+  readonly distrustedKeys: readonly string[];
+  /** Version of the stream. */
+  readonly version: number;
+}
+
+export type PublicRootsCommand = Timed<
+  | ({ type: 'ConfigurePublicRoots' } & Partial<PublicRootSettings>)
+  | ({ type: 'UpdatePublicRoots'; force: boolean } & RootList)
+  | { type: 'TrustPublicRoot' | 'DistrustPublicRoot'; sha256: string }
+>;
+
+export type PublicRootsEvent = Timed<
+  | ({ type: 'PublicRootsConfigured' } & PublicRootSettings)
+  | ({ type: 'PublicRootsUpdated'; origin: ListOrigin } & ListChanges)
+  | ({ type: 'PublicRootTrusted' | 'PublicRootDistrusted'; publicKeySha256: string } & RootName)
+>;
+
+type Refusal = 'unknown' | 'malformed' | 'doubtful-root-list';
+
+const CONFIRM_MS = 30 * DAY_MS; // An unchanged download is recorded this often, to show that the list is still current.
+const REMOVED_SHARE_MAX = 0.2; // Mozilla's clean-ups remove about a tenth of the list at most.
+
+export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, PublicRoots, Refusal> = {
+  zero: {
+    settings: { enabled: false, additions: 'automatic', url: CCADB_URL },
+    enabledAt: null,
+    origin: null,
+    roots: [],
+    removed: [],
+    distrustedKeys: [],
+    version: 0,
+  },
+  schemas: { PublicRootsConfigured: 1, PublicRootsUpdated: 1, PublicRootTrusted: 1, PublicRootDistrusted: 1 },
+
+  decide(command, store) {
+    const { at } = command;
+    if (command.type === 'ConfigurePublicRoots') {
+      const before = store.settings;
+      const { enabled = before.enabled, additions = before.additions, url = before.url } = command;
+      if (url !== null && !/^https:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/.test(url)) return refuse('malformed');
+      if (enabled === before.enabled && additions === before.additions && url === before.url) return accept();
+      return accept({ type: 'PublicRootsConfigured', enabled, additions, url, at });
+    }
+    if (command.type === 'UpdatePublicRoots') {
+      const { origin, roots, force } = command;
+      if (roots.length === 0) return refuse('malformed');
+      const changes = changesTo(store, command);
+      if (!hasChanges(changes)) {
+        const newerByMs = origin.asOf - (store.origin?.asOf ?? 0);
+        if (newerByMs <= (origin.kind === 'download' ? CONFIRM_MS : 0)) return accept();
+      } else if (!force && concernsAbout(store, command).length > 0) return refuse('doubtful-root-list');
+      return accept({ type: 'PublicRootsUpdated', origin, ...changes, at });
+    }
+    const root = store.roots.find(({ sha256 }) => sha256 === command.sha256);
+    if (!root) return refuse('unknown');
+    const { sha256, subject, publicKeySha256 } = root;
+    const isDistrusted = store.distrustedKeys.includes(publicKeySha256);
+    const isTrust = command.type === 'TrustPublicRoot';
+    if (isTrust ? !isDistrusted && !root.needsApproval : isDistrusted) return accept();
+    const type = isTrust ? 'PublicRootTrusted' : 'PublicRootDistrusted';
+    return accept({ type, sha256, subject, publicKeySha256, at });
+  },
+
+  evolve(before, event) {
+    const store = { ...before, version: before.version + 1 };
+    switch (event.type) {
+      case 'PublicRootsConfigured': {
+        const { enabled, additions, url, at } = event;
+        const enabledAt = enabled ? (store.enabledAt ?? at) : null;
+        return { ...store, settings: { enabled, additions, url }, enabledAt };
+      }
+      case 'PublicRootsUpdated': {
+        const gone = new Set(event.removed.map(({ sha256 }) => sha256));
+        const dates = new Map(event.changed.map(({ sha256, distrustAfter }) => [sha256, { distrustAfter }]));
+        const kept = store.roots.filter(({ sha256 }) => !gone.has(sha256));
+        const roots = [...kept.map((root) => ({ ...root, ...dates.get(root.sha256) })), ...event.added];
+        return { ...store, origin: event.origin, roots, removed: [...new Set([...store.removed, ...gone])] };
+      }
+      case 'PublicRootTrusted':
+        return {
+          ...store,
+          roots: store.roots.map((root) =>
+            root.sha256 === event.sha256 ? { ...root, needsApproval: false } : root,
+          ),
+          distrustedKeys: store.distrustedKeys.filter((key) => key !== event.publicKeySha256),
+        };
+      case 'PublicRootDistrusted':
+        return { ...store, distrustedKeys: [...store.distrustedKeys, event.publicKeySha256] };
+    }
+  },
+};
+
+export const hasChanges = ({ added, removed, changed }: ListChanges): boolean =>
+  added.length + removed.length + changed.length > 0;
+
+/** The CCADB gives only the day, and NSS a time within it. */
+const dayOf = (time: Instant | null): number => (time === null ? Infinity : Math.floor(time / DAY_MS));
+
+/** The first list needs no approval. A root that was removed before always does: it may come from an outdated list. */
+export function changesTo(store: PublicRoots, { roots }: RootList): ListChanges {
+  const current = new Map(store.roots.map((root) => [root.sha256, root]));
+  const listed = new Set(roots.map(({ sha256 }) => sha256));
+  const areApproved = store.origin !== null && store.settings.additions === 'approved';
+  return {
+    added: roots
+      .filter(({ sha256 }) => !current.has(sha256))
+      .map((root) => ({ ...root, needsApproval: areApproved || store.removed.includes(root.sha256) })),
+    removed: store.roots
+      .filter(({ sha256 }) => !listed.has(sha256))
+      .map(({ sha256, subject }) => ({ sha256, subject })),
+    changed: roots.flatMap(({ sha256, subject, distrustAfter }) => {
+      const before = current.get(sha256)?.distrustAfter;
+      if (before === undefined || dayOf(before) === dayOf(distrustAfter)) return [];
+      return [{ sha256, subject, before, distrustAfter }];
+    }),
+  };
+}
+
+/** Neither list format has a date or an end marker, so age and truncation are also inferred from the content. */
+export function concernsAbout(store: PublicRoots, list: RootList): ListConcern[] {
+  const changes = changesTo(store, list);
+  if (store.origin === null || !hasChanges(changes)) return [];
+  const newest = (roots: readonly PublicRoot[]): Instant => Math.max(...roots.map((root) => root.notBefore));
+  const isOlder =
+    list.origin.asOf < store.origin.asOf ||
+    newest(list.roots) < newest(store.roots) ||
+    changes.changed.some(({ before, distrustAfter }) => dayOf(distrustAfter) > dayOf(before));
+  const isMuchShorter = changes.removed.length > store.roots.length * REMOVED_SHARE_MAX;
+  return [...(isMuchShorter ? (['much-shorter'] as const) : []), ...(isOlder ? (['older'] as const) : [])];
+}

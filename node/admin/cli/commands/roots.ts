@@ -1,0 +1,188 @@
+/** `sealgate roots`: the public root CAs that are trusted for S/MIME. */
+import { statSync } from 'node:fs';
+import { basename } from 'node:path';
+import { CCADB_URL } from '#domain/pki/certificates/public-roots.ts';
+import type { Output } from '#node/admin/client/api.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  dryRunOptions,
+  flag,
+  option,
+  optionalArg,
+  reason,
+  search,
+  UsageError,
+} from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
+import { align, formatDate, formatTime, indent, plural, singleLines, table } from '../core/output.ts';
+import { oneOf, readBase64, valueType } from '../core/values.ts';
+
+type Update = Output<'publicRoots.update'>;
+
+const shortId = (id: string): string => id.slice(0, 'smime/'.length + 16);
+const describeOrigin = ({ name, asOfMs }: Update['origin']): string => `${name}, as of ${formatDate(asOfMs)}`;
+
+const CHANGES = {
+  added: '+ added',
+  pending: '+ awaits approval',
+  removed: '- removed',
+  'distrust-date': '~ changed',
+};
+
+function diff(changes: Update['changes']): string[] {
+  if (changes.length === 0) return ['no changes'];
+  const cells = changes.map(({ change, id, subject, distrustAfterMs }) => {
+    const none = change === 'distrust-date' ? ' (no distrust date)' : '';
+    const date = distrustAfterMs === null ? none : ` (distrust after ${formatDate(distrustAfterMs)})`;
+    return [CHANGES[change], shortId(id), subject + date];
+  });
+  return singleLines(align(cells));
+}
+
+const CONCERNS = {
+  'much-shorter': 'Warning: this list removes more than a fifth of the roots. It may be truncated.',
+  older: 'Warning: this list appears to be older than the current one.',
+};
+
+const listFile = valueType('FILE', (path) => ({
+  name: basename(path),
+  base64: readBase64(path),
+  modifiedAtMs: statSync(path).mtimeMs,
+}));
+
+const source = valueType('URL|ccadb|none', (text) =>
+  text === 'none' ? null : text === 'ccadb' ? CCADB_URL : text,
+);
+
+const switchCommand = (enabled: boolean, summary: string, details: string, done: string) =>
+  command({
+    summary,
+    details,
+    options: { reason },
+    async run({ api, print }, { reason }) {
+      await api.publicRoots.configure.mutate({ enabled, reason });
+      print({ enabled }, done);
+    },
+  });
+
+const trustCommand = (trust: 'trusted' | 'distrusted', summary: string) =>
+  command({
+    summary,
+    args: { id: arg('ID') },
+    options: { reason },
+    async run({ api, print }, { id, reason }) {
+      await api.publicRoots.decide.mutate({ id, trust, reason });
+      print({ id, trust }, 'done');
+    },
+  });
+
+export const commands: Commands = {
+  'roots status': command({
+    summary: 'Show the settings and the age of the list',
+    supportsAt: true,
+    async run({ api, print }) {
+      const { roots, ...store } = await api.publicRoots.list.query();
+      const byState = Object.entries(Object.groupBy(roots, ({ state }) => state));
+      const counts = Object.fromEntries(byState.map(([state, rows]) => [state, rows.length]));
+      const inWords = byState.map(([state, rows]) => `${rows.length} ${state}`).join(', ');
+      print(
+        { ...store, counts },
+        singleLines(
+          align([
+            ['public roots', store.enabled ? `on: ${inWords}` : 'off'],
+            ['list', describeOrigin(store.origin)],
+            ['downloads', store.url === null ? 'off' : store.url],
+            ['new roots', store.additions === 'automatic' ? 'trusted automatically' : 'need approval'],
+          ]),
+        ),
+        !store.enabled &&
+          `To trust these ${plural(roots.length, 'root')} for S/MIME, run: sealgate roots enable --reason TEXT`,
+      );
+    },
+  }),
+
+  'roots list': command({
+    summary: 'List the public roots',
+    supportsAt: true,
+    options: { search },
+    async run({ api, print }, { search }) {
+      const rows = (await api.publicRoots.list.query()).roots.filter(({ id, subject, state }) =>
+        `${id} ${subject} ${state}`.toLowerCase().includes(search.toLowerCase()),
+      );
+      print(
+        rows,
+        table(rows, {
+          id: (r) => shortId(r.id),
+          state: (r) => r.state,
+          expires: (r) => formatDate(r.notAfterMs),
+          'distrust after': (r) => formatDate(r.distrustAfterMs),
+          subject: (r) => r.subject,
+        }),
+      );
+    },
+  }),
+
+  'roots enable': switchCommand(
+    true,
+    'Trust the public roots for S/MIME',
+    'All gateways of a cluster must be upgraded first. Afterwards, you cannot downgrade to a release without public roots.',
+    'The public roots are now trusted for S/MIME.',
+  ),
+  'roots disable': switchCommand(
+    false,
+    'Stop trusting the public roots',
+    'Certificates that are trusted only through a public root are no longer used for encryption.',
+    'The public roots are no longer trusted.',
+  ),
+
+  'roots set': command({
+    summary: 'Choose how the list is updated',
+    options: {
+      additions: option(oneOf(['automatic', 'approved']), 'Whether new roots need your approval'),
+      url: option(source, 'Where to download the list from, once a day'),
+      reason,
+    },
+    run: mutate((api) => api.publicRoots.configure, 'saved'),
+  }),
+
+  'roots update': command({
+    summary: 'Download the list now, or replace it with a file',
+    details: "FILE is the CCADB report of S/MIME roots (CSV) or NSS's certdata.txt.",
+    args: { file: optionalArg(listFile) },
+    options: { force: flag('Apply a list that looks truncated or outdated'), ...dryRunOptions },
+    async run({ api, print }, input) {
+      if (!input.dryRun && input.reason === '') throw new UsageError('--reason is required');
+      const result = await api.publicRoots.update.mutate(input);
+      const isRefused = !result.applied && !input.dryRun;
+      print(
+        result,
+        diff(result.changes),
+        result.concerns.map((concern) => CONCERNS[concern]),
+        input.dryRun && 'Dry run: nothing was changed.',
+        isRefused && 'Nothing was changed. To apply this list anyway, add --force.',
+      );
+      return !isRefused;
+    },
+  }),
+
+  'roots history': command({
+    summary: 'Show the changes of each update, newest first',
+    supportsAt: true,
+    async run({ api, print }) {
+      const updates = await api.publicRoots.history.query();
+      print(
+        updates,
+        updates.length === 0 && 'no updates',
+        updates.map(({ atMs, actor, reason, origin, changes }) => [
+          singleLines(`${formatTime(atMs)}  ${describeOrigin(origin)}  (${actor}: ${reason})`),
+          indent('  ', diff(changes)),
+        ]),
+      );
+    },
+  }),
+
+  'roots trust': trustCommand('trusted', 'Approve a new root, or trust a distrusted one again'),
+  'roots distrust': trustCommand('distrusted', 'Distrust a root, whatever later lists say'),
+};

@@ -1,0 +1,48 @@
+/** Reads the roots that Mozilla trusts for email from a CSV report of the Common CA Database (CCADB). */
+import { DAY_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { rowsOf } from '#node/admin/server/api/read-table.ts';
+import { type ListEntry, malformedAt } from './certdata.ts';
+
+const PEM = /^\s*'?-----BEGIN CERTIFICATE-----([\sA-Za-z0-9+/=]+)-----END CERTIFICATE-----\s*'?\s*$/;
+
+/**
+ * Accepts the report of S/MIME roots, and the full report, which has a `Trust Bits` column. The report of TLS roots
+ * has no S/MIME column and is rejected. Throws AdminRefusal.
+ */
+export function readCcadbReport(text: string): ListEntry[] {
+  const rows = rowsOf(text).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
+  const columnsOf = (cells: readonly string[] = []): number[] =>
+    [/^PEM( Info)?$/i, /^Distrust for (S\/?MIME|Email) After Date$/i, /^Trust Bits$/i].map((name) =>
+      cells.findIndex((cell) => name.test(cell.trim())),
+    );
+  const headerAt = rows.findIndex(({ cells }) => columnsOf(cells)[0] !== -1);
+  const [pemAt = -1, dateAt = -1, bitsAt = -1] = columnsOf(rows[headerAt]?.cells);
+  if (dateAt === -1) {
+    throw new AdminRefusal(
+      'malformed',
+      'This is neither certdata.txt nor the CCADB report of S/MIME roots, with the columns "PEM" and "Distrust for S/MIME After Date".',
+    );
+  }
+  // The CCADB quotes even empty cells, so here the last date has been cut off.
+  if (text.includes('After Date"') && text.endsWith(','))
+    throw malformedAt(rows.at(-1)!.line, 'the row is incomplete');
+  return rows.slice(headerAt + 1).flatMap(({ line, cells }) => {
+    if (cells.length <= Math.max(pemAt, dateAt, bitsAt)) throw malformedAt(line, 'the row is incomplete');
+    if (bitsAt !== -1 && !/\bEmail\b/i.test(cells[bitsAt]!)) return [];
+    const [, base64] = PEM.exec(cells[pemAt]!) ?? [];
+    if (!base64) throw malformedAt(line, 'expected one certificate in PEM format');
+    return [
+      { line, der: Buffer.from(base64, 'base64'), distrustAfter: endOfDay(cells[dateAt]!.trim(), line) },
+    ];
+  });
+}
+
+function endOfDay(text: string, line: number): number | null {
+  if (text === '') return null;
+  const day = text.replace(/[./]/g, '-');
+  const start = /^\d{4}-\d\d-\d\d$/.test(day) ? Date.parse(day) : Number.NaN;
+  if (Number.isNaN(start) || !new Date(start).toISOString().startsWith(day))
+    throw malformedAt(line, `write the date "${text.slice(0, 40)}" as YYYY.MM.DD`);
+  return start + DAY_MS - SECOND_MS;
+}

@@ -1,0 +1,81 @@
+/** Reads the roots that NSS trusts for email from its certdata.txt, a list of PKCS #11 objects with one attribute per line. */
+import { createHash } from 'node:crypto';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+
+export interface ListEntry {
+  /** Where the entry begins, for error messages. */
+  readonly line: number;
+  readonly der: Uint8Array;
+  readonly distrustAfter: number | null;
+}
+
+interface NssObject {
+  readonly line: number;
+  readonly attributes: Map<string, string | Buffer>;
+}
+
+export const isCertdata = (text: string): boolean => /^\s*CKA_CLASS\s/m.test(text);
+
+export const malformedAt = (line: number, problem: string): AdminRefusal =>
+  new AdminRefusal('malformed', `The root list cannot be read: line ${line}: ${problem}.`);
+
+/** Throws AdminRefusal. */
+export function readCertdata(text: string): ListEntry[] {
+  const objects = objectsOf(text);
+  const ofClass = (name: RegExp): NssObject[] =>
+    objects.filter(({ attributes }) => name.test(String(attributes.get('CKA_CLASS'))));
+  const trustByHash = new Map(
+    ofClass(/^CKO_(NSS_)?TRUST$/).map(({ attributes }) => [
+      attributes.get('CKA_CERT_SHA1_HASH')?.toString('hex'),
+      attributes.get('CKA_TRUST_EMAIL_PROTECTION'),
+    ]),
+  );
+  return ofClass(/^CKO_CERTIFICATE$/).flatMap(({ line, attributes }) => {
+    const der = attributes.get('CKA_VALUE');
+    if (!Buffer.isBuffer(der)) throw malformedAt(line, 'the certificate is incomplete');
+    const trust = trustByHash.get(createHash('sha1').update(der).digest('hex'));
+    if (typeof trust !== 'string' || !TRUST_VALUES.includes(trust))
+      throw malformedAt(line, 'the certificate has no trust record, so the file is truncated or damaged');
+    if (trust !== 'CKT_NSS_TRUSTED_DELEGATOR') return [];
+    const date = attributes.get('CKA_NSS_EMAIL_DISTRUST_AFTER');
+    return [{ line, der, distrustAfter: Buffer.isBuffer(date) ? utcTime(date, line) : null }];
+  });
+}
+
+const TRUST_VALUES = 'TRUSTED TRUSTED_DELEGATOR VALID_DELEGATOR MUST_VERIFY_TRUST NOT_TRUSTED TRUST_UNKNOWN'
+  .split(' ')
+  .map((name) => `CKT_NSS_${name}`);
+
+function objectsOf(text: string): NssObject[] {
+  const objects: NssObject[] = [];
+  let open: { readonly name: string; readonly line: number; readonly bytes: number[] } | null = null;
+  for (const [index, untrimmed] of text.split(/\r\n?|\n/).entries()) {
+    const content = untrimmed.trim();
+    if (content === '' || content.startsWith('#')) continue;
+    if (open && content === 'END') {
+      objects.at(-1)?.attributes.set(open.name, Buffer.from(open.bytes));
+      open = null;
+    } else if (open) {
+      if (content.replace(/\\[0-3][0-7]{2}/g, '') !== '')
+        throw malformedAt(index + 1, 'expected octal bytes');
+      for (const octal of content.split('\\').slice(1)) open.bytes.push(Number.parseInt(octal, 8));
+    } else if (!/^(BEGINDATA$|CVS_ID\s)/.test(content)) {
+      const [name = '', type, ...value] = content.split(/\s+/);
+      if (!name.startsWith('CKA_') || !type) throw malformedAt(index + 1, 'expected an attribute');
+      if (name === 'CKA_CLASS') objects.push({ line: index + 1, attributes: new Map() });
+      if (type === 'MULTILINE_OCTAL') open = { name, line: index + 1, bytes: [] };
+      else objects.at(-1)?.attributes.set(name, value.join(' '));
+    }
+  }
+  if (open) throw malformedAt(open.line, 'the value has no END, so the file is truncated');
+  return objects;
+}
+
+/** The content of an ASN.1 UTCTime. */
+function utcTime(bytes: Buffer, line: number): number {
+  const parts = /^(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(bytes.toString('latin1'));
+  const [, year = '', month, day, hour, minute, second] = parts ?? [];
+  const time = Date.parse(`${year < '50' ? 20 : 19}${year}-${month}-${day}T${hour}:${minute}:${second}Z`);
+  if (Number.isNaN(time)) throw malformedAt(line, 'the distrust date is invalid');
+  return time;
+}

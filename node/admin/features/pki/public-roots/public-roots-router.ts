@@ -1,0 +1,53 @@
+/** Procedures for the public root store. */
+import { z } from 'zod';
+import { readAuthorities } from '#node/admin/features/pki/authorities/authorities-router.ts';
+import { change, forwardTo, line, optionalReason, reason, router } from '#node/admin/server/api/trpc.ts';
+import { LIST_BYTES_MAX } from './root-lists.ts';
+
+const changeRoots = change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' });
+
+const url = line(500).regex(
+  /^https:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/,
+  'must be an https:// URL without a password',
+);
+
+export const publicRootsRouter = router({
+  list: readAuthorities.query(({ ctx }) => ctx.services.publicRoots.list()),
+
+  history: readAuthorities.query(({ ctx }) => ctx.services.publicRoots.history()),
+
+  configure: changeRoots
+    .input(
+      z.strictObject({
+        enabled: z.boolean().optional(),
+        additions: z.enum(['automatic', 'approved']).optional(),
+        url: url.nullable().optional(),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((services) => services.publicRoots.configure)),
+
+  update: changeRoots
+    .input(
+      z
+        .strictObject({
+          file: z
+            .strictObject({
+              name: line(255).min(1),
+              base64: z.base64().max(Math.ceil(LIST_BYTES_MAX / 3) * 4),
+              modifiedAtMs: z.number().nonnegative().optional(),
+            })
+            .optional(),
+          dryRun: z.boolean().default(false),
+          force: z.boolean().default(false),
+          expected: line(64).optional(),
+          reason: optionalReason,
+        })
+        .refine((input) => input.dryRun || input.reason !== '', { path: ['reason'], message: 'is required' }),
+    )
+    .mutation(forwardTo((services) => services.publicRoots.update)),
+
+  decide: changeRoots
+    .input(z.strictObject({ id: line(100).min(4), trust: z.enum(['trusted', 'distrusted']), reason }))
+    .mutation(forwardTo((services) => services.publicRoots.decide)),
+});

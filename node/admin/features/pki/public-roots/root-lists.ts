@@ -1,0 +1,74 @@
+/** The sources of the public root list: the snapshot that ships with the program, a file and a download. */
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import type { PublicRoot, RootList } from '#domain/pki/certificates/public-roots.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { textOf } from '#node/admin/server/api/read-table.ts';
+import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
+import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
+import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { readCcadbReport } from './ccadb-report.ts';
+import { isCertdata, type ListEntry, malformedAt, readCertdata } from './certdata.ts';
+
+export const LIST_BYTES_MAX = 8 * 1024 * 1024; // certdata.txt has 1.4 MB.
+const ROOTS_CHARS_MAX = 800_000; // An update is one event. Mozilla's list takes 170,000.
+
+/** Reads certdata.txt or a CCADB report. Throws AdminRefusal, also for an empty list. */
+export function readRoots(bytes: Uint8Array): PublicRoot[] {
+  const text = textOf(bytes);
+  return rootsOf(isCertdata(text) ? readCertdata(text) : readCcadbReport(text));
+}
+
+function rootsOf(entries: readonly ListEntry[]): PublicRoot[] {
+  const roots = new Map<string, PublicRoot>();
+  for (const { line, der, distrustAfter } of entries) {
+    const certificate = tryParse(() => readCertificate(der));
+    if (certificate instanceof X509Error) throw malformedAt(line, certificate.message);
+    const { sha256, publicKeySha256, extensions, notBeforeMs: notBefore, notAfterMs: notAfter } = certificate;
+    const isVersion1Root = certificate.isSelfIssued && !extensions.basicConstraints && !extensions.keyUsage;
+    if (!isCa(certificate) && !isVersion1Root) throw malformedAt(line, 'this is not a CA certificate');
+    if (roots.has(sha256) && roots.get(sha256)?.distrustAfter !== distrustAfter)
+      throw malformedAt(line, 'this root is listed twice, with different distrust dates');
+    const names = { sha256, subject: nameText(certificate.subject), publicKeySha256 };
+    roots.set(sha256, { ...names, der: toBase64Url(der), notBefore, notAfter, distrustAfter });
+  }
+  const all = [...roots.values()];
+  if (all.length === 0) throw new AdminRefusal('malformed', 'The list contains no root for email.');
+  if (JSON.stringify(all).length > ROOTS_CHARS_MAX)
+    throw new AdminRefusal('malformed', 'The list contains too many roots.');
+  return all;
+}
+
+/** Regenerate it with deploy/public-roots.ts. `newerThanMs` saves parsing a snapshot that would not be used. */
+export async function shippedList(newerThanMs = -Infinity): Promise<RootList | null> {
+  const { default: snapshot } = await import('./snapshot.json', { with: { type: 'json' } });
+  const asOf = Date.parse(snapshot.date);
+  if (asOf <= newerThanMs) return null;
+  const entries = snapshot.roots.map(({ der, distrustAfter }: SnapshotRoot, index) => ({
+    line: index + 1,
+    der: Buffer.from(der, 'base64'),
+    distrustAfter: distrustAfter === null ? null : Date.parse(distrustAfter),
+  }));
+  return { origin: { kind: 'snapshot', name: `NSS ${snapshot.version}`, asOf }, roots: rootsOf(entries) };
+}
+
+interface SnapshotRoot {
+  readonly der: string;
+  readonly distrustAfter: string | null;
+}
+
+/** Rejects with AdminRefusal. */
+export async function downloadList(
+  fetch: Pick<FetchPort, 'get'>,
+  url: string,
+  nowMs: number,
+): Promise<RootList> {
+  // The list is not signed, so TLS is its only protection.
+  const limits = { timeoutMs: MINUTE_MS, bytesMax: LIST_BYTES_MAX };
+  const result = await fetch.get({ url, redirects: 'no-downgrade', ...limits });
+  if (result.kind !== 'ok')
+    throw new AdminRefusal('not-allowed', `The root list cannot be downloaded: ${result.detail}.`);
+  return { origin: { kind: 'download', name: url, asOf: nowMs }, roots: readRoots(result.bytes) };
+}

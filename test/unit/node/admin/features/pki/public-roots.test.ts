@@ -1,0 +1,185 @@
+/** Updates of the public root store: the guards, the scheduled download, the shipped snapshot and the alerts. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { CCADB_URL, concernsAbout, type RootList } from '#domain/pki/certificates/public-roots.ts';
+import { enablePublicRoots, rootMaintenance } from '#node/admin/features/pki/public-roots/maintain-roots.ts';
+import { shippedList } from '#node/admin/features/pki/public-roots/root-lists.ts';
+import type { FetchResult } from '#node/platform/fetch/port.ts';
+import { type Made, NOW, root } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { ccadbReport } from '../../../../../support/node/pki/root-lists.ts';
+import { listOf, rootStore } from '../../../../../support/node/pki/root-store.ts';
+
+/** Oldest first. */
+const ROOTS = Array.from({ length: 11 }, (_, i) =>
+  root({ name: `Root ${i}`, notBefore: NOW - (99 - i) * DAY_MS }),
+);
+const TEN = ROOTS.slice(0, 10);
+
+function storeWith(list: RootList) {
+  const store = rootStore();
+  const update = (next: RootList, force = false) =>
+    store.run({ type: 'UpdatePublicRoots', ...next, force, at: NOW });
+  update(list);
+  store.run({ type: 'ConfigurePublicRoots', enabled: true, at: NOW });
+  return { ...store, update, state: () => store.models.publicRoots.store };
+}
+
+describe('a new list', () => {
+  it('applies removals and distrust dates at once, while additions await approval', () => {
+    const { run, update, state } = storeWith(listOf(...TEN));
+    run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
+    const next = listOf({ ...ROOTS[1]!, distrustAfter: NOW }, ...ROOTS.slice(2));
+    assert.equal(update(next), 1);
+    assert.deepEqual(
+      state().roots.map((item) => [item.subject, item.distrustAfter, item.needsApproval]),
+      ROOTS.slice(1).map((_, i) => [`CN=Root ${i + 1}`, i === 0 ? NOW : null, i === 9]),
+    );
+    assert.equal(update(next), 0, 'repeating it records nothing');
+  });
+
+  it('does not bring back a removed root without approval', () => {
+    const { update, state } = storeWith(listOf(...TEN));
+    update(listOf(...TEN.slice(1)));
+    update(listOf(...ROOTS));
+    const pending = state().roots.filter(({ needsApproval }) => needsApproval);
+    assert.deepEqual(
+      pending.map(({ subject }) => subject),
+      ['CN=Root 0'],
+    );
+  });
+
+  it('is refused if it looks truncated or older, unless it is forced; an empty one always', () => {
+    const dated = { ...TEN[0]!, distrustAfter: NOW };
+    const earlier = listOf(dated, ...ROOTS.slice(1));
+    const cases: [RootList, string][] = [
+      [listOf(...TEN.slice(3)), 'much-shorter'],
+      [listOf(dated, ...TEN.slice(1, 9)), 'older'],
+      [listOf(...TEN), 'older'],
+      [{ ...earlier, origin: { ...earlier.origin, asOf: NOW - 1 } }, 'older'],
+    ];
+    for (const [list, concern] of cases) {
+      const { update, state } = storeWith(listOf(dated, ...TEN.slice(1)));
+      assert.deepEqual(concernsAbout(state(), list), [concern]);
+      assert.equal(update(list), 'doubtful-root-list');
+      assert.equal(update({ ...list, roots: [] }, true), 'malformed');
+      assert.equal(update(list, true), 1);
+    }
+  });
+
+  it('treats two times on one day as the same distrust date', () => {
+    const { update } = storeWith(listOf({ ...TEN[0]!, distrustAfter: NOW }));
+    assert.equal(update(listOf({ ...TEN[0]!, distrustAfter: NOW + DAY_MS - 1000 })), 0);
+  });
+});
+
+const served = (roots: readonly Made[]): FetchResult => ({
+  kind: 'ok',
+  mediaType: 'text/csv',
+  bytes: Buffer.from(ccadbReport(...roots.map(({ certificate }) => ({ certificate: certificate.der })))),
+});
+
+function maintained(store: ReturnType<typeof rootStore>, mayDownload = true) {
+  const world = { nowMs: NOW, leads: true, response: served(TEN), requests: [] as string[] };
+  const { job, alerts } = rootMaintenance({
+    ...store,
+    mayDownload,
+    log: { warn() {} },
+    nowMs: () => world.nowMs,
+    leads: async () => world.leads,
+    fetch: {
+      async get({ url, redirects }) {
+        world.requests.push(`${url} ${redirects}`);
+        return world.response;
+      },
+    },
+  });
+  /** Runs the job every hour, and returns the alerts at the end. */
+  async function pass(ms: number): Promise<string[]> {
+    for (const endMs = world.nowMs + ms; world.nowMs < endMs; world.nowMs += HOUR_MS)
+      await job.run(new AbortController().signal);
+    return (await alerts(world.nowMs)).map(({ code }) => code);
+  }
+  return { world, pass };
+}
+
+describe('the background job', () => {
+  it('writes, fetches and reports nothing on an upgraded gateway', async () => {
+    const store = rootStore();
+    const { world, pass } = maintained(store);
+    assert.deepEqual([await pass(3 * DAY_MS), world.requests, store.events], [[], [], []]);
+  });
+
+  it('downloads daily, and records an unchanged list once a month', async () => {
+    const store = storeWith(listOf(...TEN));
+    const { world, pass } = maintained(store);
+    assert.deepEqual(await pass(65 * DAY_MS), []);
+    assert.deepEqual(world.requests, Array(65).fill(`${CCADB_URL} no-downgrade`));
+    assert.equal(store.events.length, 2 + 2);
+    world.response = served(ROOTS.slice(1));
+    await pass(DAY_MS);
+    assert.deepEqual(store.state().roots.at(-1)?.subject, 'CN=Root 10');
+  });
+
+  it('downloads nothing on other gateways of a cluster, in demo mode, or without a URL', async () => {
+    const stores = [0, 1, 2].map(() => storeWith(listOf(...TEN)));
+    stores[2]!.run({ type: 'ConfigurePublicRoots', url: null, at: NOW });
+    for (const [index, store] of stores.entries()) {
+      const { world, pass } = maintained(store, index !== 1);
+      world.leads = index !== 0;
+      assert.deepEqual(await pass(179 * DAY_MS), []);
+      assert.deepEqual([await pass(2 * DAY_MS), world.requests], [['public-roots-stale'], []]);
+    }
+  });
+
+  it('keeps the list and raises an alert after a bad download, until a good one', async () => {
+    const empty = { ...served([]), bytes: new Uint8Array() };
+    const cases: [FetchResult, number][] = [
+      [{ kind: 'timeout', detail: 'no response' }, 8],
+      [empty, 8],
+      [served([]), 8],
+      [served(TEN.slice(5)), 1],
+    ];
+    for (const [response, days] of cases) {
+      const store = storeWith(listOf(...TEN));
+      const { world, pass } = maintained(store);
+      world.response = response;
+      if (days > 1) assert.deepEqual(await pass(6 * DAY_MS), []);
+      assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-not-updated']);
+      assert.equal(store.events.length, 2);
+      world.response = served(TEN);
+      assert.deepEqual(await pass(DAY_MS), []);
+    }
+  });
+
+  it('reports roots that await approval until they are decided', async () => {
+    const store = storeWith(listOf(...TEN));
+    store.run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
+    const { world, pass } = maintained(store);
+    world.response = served(ROOTS);
+    assert.deepEqual(await pass(DAY_MS), ['public-roots-pending']);
+    store.run({ type: 'DistrustPublicRoot', sha256: ROOTS[10]!.certificate.sha256, at: NOW });
+    assert.deepEqual(await pass(DAY_MS), []);
+  });
+
+  it('installs the shipped snapshot over an older list, and never over a newer one', async () => {
+    const shipped = (await shippedList())!;
+    for (const [offset, count] of [
+      [-1, shipped.roots.length],
+      [1, TEN.length],
+    ] as const) {
+      const list = listOf(...TEN);
+      const store = storeWith({ ...list, origin: { ...list.origin, asOf: shipped.origin.asOf + offset } });
+      await maintained(store, false).pass(HOUR_MS);
+      assert.equal(store.state().roots.length, count);
+    }
+  });
+
+  it('gives a new gateway two days to replace an old snapshot', async () => {
+    const store = rootStore();
+    await enablePublicRoots(store.ledger, NOW);
+    const { pass } = maintained(store, false);
+    assert.deepEqual([await pass(DAY_MS), await pass(2 * DAY_MS)], [[], ['public-roots-stale']]);
+    assert.ok(store.models.publicRoots.store.roots.every(({ needsApproval }) => !needsApproval));
+  });
+});

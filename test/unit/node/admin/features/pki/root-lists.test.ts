@@ -1,0 +1,87 @@
+/** The two file formats of the public root list, intact and damaged. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { it } from 'node:test';
+import { readRoots } from '#node/admin/features/pki/public-roots/root-lists.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { seededRandom } from '../../../../../support/fault/seeded-random.ts';
+import {
+  type Made,
+  pem,
+  person,
+  root,
+} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { ccadbReport } from '../../../../../support/node/pki/root-lists.ts';
+
+const [a, b, c] = ['A', 'B', 'C'].map((name) => root({ name })) as [Made, Made, Made];
+const read = (text: string) => readRoots(Buffer.from(text)).map((item) => [item.subject, item.distrustAfter]);
+const EXPECTED = [
+  ['CN=A', null],
+  ['CN=B', Date.UTC(2024, 10, 30, 23, 59, 59)],
+];
+
+const octal = (bytes: Uint8Array): string =>
+  `MULTILINE_OCTAL\n${[...bytes].map((byte) => `\\${byte.toString(8).padStart(3, '0')}`).join('')}\nEND`;
+
+const objects = ({ certificate: { der } }: Made, trust: string, date?: string): string => `# A comment
+CKA_CLASS CK_OBJECT_CLASS CKO_CERTIFICATE
+CKA_VALUE ${octal(der)}
+CKA_NSS_SERVER_DISTRUST_AFTER ${octal(Buffer.from('200101000000Z'))}
+CKA_NSS_EMAIL_DISTRUST_AFTER ${date ? octal(Buffer.from(date)) : 'CK_BBOOL CK_FALSE'}
+
+CKA_CLASS CK_OBJECT_CLASS CKO_NSS_TRUST
+CKA_CERT_SHA1_HASH ${octal(createHash('sha1').update(der).digest())}
+CKA_TRUST_SERVER_AUTH CK_TRUST CKT_NSS_TRUSTED_DELEGATOR
+CKA_TRUST_EMAIL_PROTECTION CK_TRUST CKT_NSS_${trust}
+`;
+const CERTDATA = `BEGINDATA\n${objects(c, 'MUST_VERIFY_TRUST')}${objects(a, 'TRUSTED_DELEGATOR')}${objects(b, 'TRUSTED_DELEGATOR', '241130235959Z')}`;
+const reportWith = (distrustAfter: string): string =>
+  ccadbReport({ certificate: a.certificate.der }, { certificate: b.certificate.der, distrustAfter });
+const REPORT = reportWith('2024.11.30');
+
+it('reads only the email roots and the email distrust dates', () => {
+  assert.deepEqual(read(CERTDATA), EXPECTED);
+  assert.deepEqual(read(`\ufeff${REPORT.replaceAll('\n', '\r\n')}`), EXPECTED);
+  const row = ({ certificate }: Made, bits: string, date = '') =>
+    `"x","${bits}","2020.01.01","${date}","'${pem(certificate.der)}'"\n`;
+  const header =
+    '"Owner","Trust Bits","Distrust for TLS After Date","Distrust for S/MIME After Date","PEM Info"\n';
+  const full = header + row(a, 'Email') + row(b, 'Websites;Email', '2024.11.30') + row(c, 'Websites');
+  assert.deepEqual(read(full), EXPECTED);
+});
+
+it('rejects other lists, ambiguous dates and certificates that are no CAs', () => {
+  assert.throws(() => read(REPORT.replace('S/MIME', 'TLS')), /neither certdata.txt nor/);
+  assert.throws(() => read(pem(a.certificate.der)), /neither certdata.txt nor/);
+  assert.throws(() => read('<html>Maintenance</html>'), /neither certdata.txt nor/);
+  assert.throws(() => read(ccadbReport()), /no root/);
+  for (const date of ['01/02/2024', '2024.02.30', 'soon'])
+    assert.throws(() => read(reportWith(date)), /line \d+: write the date/);
+  assert.throws(() => read(ccadbReport({ certificate: person(a).certificate.der })), /not a CA/);
+});
+
+it('never drops a distrust date or invents a root when a file is cut short', () => {
+  for (const text of [CERTDATA, REPORT]) {
+    for (let length = 0; length < text.length; length++) {
+      try {
+        const roots = read(text.slice(0, length));
+        assert.deepEqual(roots, EXPECTED.slice(0, roots.length), `cut at ${length}`);
+      } catch (error) {
+        if (!(error instanceof AdminRefusal)) throw error;
+      }
+    }
+  }
+});
+
+it('answers damaged files with a list or a refusal', () => {
+  const random = seededRandom(34);
+  for (let round = 0; round < 1000; round++) {
+    const bytes = Buffer.from(round % 2 === 0 ? CERTDATA : REPORT);
+    for (let i = 0; i < 3; i++) bytes[Math.floor(random() * bytes.length)] = Math.floor(random() * 128);
+    try {
+      assert.ok(readRoots(bytes).length <= 2);
+    } catch (error) {
+      if (!(error instanceof AdminRefusal)) throw error;
+    }
+  }
+});

@@ -1,0 +1,165 @@
+/** Paths that end at a public root: what they are good for, and what overrides them. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-certificates.ts';
+import { oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import {
+  authority,
+  DAY,
+  extension,
+  type Made,
+  make,
+  NOW,
+  person,
+  root,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
+import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { listOf, rootStore } from '../../../../support/node/pki/root-store.ts';
+import { type Happening, recorded } from '../../../../support/projections/history.ts';
+
+const years = { notBefore: NOW - 900 * DAY, notAfter: NOW + 900 * DAY };
+const top = root({ name: 'Public Root', ...years });
+const other = root({ name: 'Other Root', ...years });
+const issuing = authority(top, 'Issuing', { extendedUsage: [OID.emailProtection], ...years });
+const cross = authority(other, 'Public Root', { key: top.key, ...years });
+const bob = person(issuing, { notBefore: NOW - 10 * DAY });
+const SERVER_AUTH = '1.3.6.1.5.5.7.3.1';
+
+function stage(...roots: Parameters<typeof listOf>) {
+  const store = rootStore();
+  const update = (...list: Parameters<typeof listOf>): void =>
+    void store.run({ type: 'UpdatePublicRoots', ...listOf(...list), force: true, at: NOW });
+  update(...roots);
+  store.run({ type: 'ConfigurePublicRoots', enabled: true, at: NOW });
+  const unknown: string[] = [];
+  const validate = { ...validationHere(() => NOW), issuersOf: async () => [issuing.certificate.der] };
+  const validator = certificateValidator(
+    store.models,
+    validate,
+    () => NOW,
+    (_, { sha256 }) => unknown.push(sha256),
+  );
+  const problemOf = async (signer: Made, others: readonly Made[] = [issuing], more = {}) => {
+    const query = { certificate: signer.certificate.der, others: others.map((item) => item.certificate.der) };
+    return (await validator.validateSigner({ ...query, atMs: NOW, ...more })).problem;
+  };
+  const record = (...happenings: Happening[]): void => {
+    for (const event of recorded(...happenings)) store.models.applyProvisional(event);
+  };
+  return { ...store, update, validator, problemOf, unknown, record };
+}
+
+const anchored = ({ certificate: { sha256, der, notAfterMs: notAfter } }: Made): Happening => ({
+  anchor: sha256,
+  event: { type: 'TrustAnchorAdded', sha256, der: toBase64Url(der), subject: '', notAfter, at: NOW },
+});
+const distrust = { type: 'DistrustPublicRoot', sha256: top.certificate.sha256, at: NOW } as const;
+
+describe('a public root', () => {
+  it('validates signatures and encryption certificates, until it is turned off or removed', async () => {
+    const { problemOf, validator, run, update } = stage(top, other);
+    assert.equal(await problemOf(bob), null);
+    const forEncryption = person(issuing, { usage: ['keyAgreement'] }).certificate.der;
+    assert.equal((await validator.pathToEncrypt(forEncryption, [issuing.certificate.der])).problem, null);
+    run({ type: 'ConfigurePublicRoots', enabled: false, at: NOW });
+    assert.notEqual(await problemOf(bob), null);
+    run({ type: 'ConfigurePublicRoots', enabled: true, at: NOW });
+    assert.equal(await problemOf(bob), null);
+    update(other);
+    assert.notEqual(await problemOf(bob), null);
+  });
+
+  it('is reached through a cross-certificate, past a useless one, and through a downloaded issuer', async () => {
+    assert.equal(await stage(other).problemOf(bob, [issuing, cross]), null);
+    const expired = authority(other, 'Public Root', { key: top.key, ...years, notAfter: NOW - DAY });
+    assert.equal(await stage(other, top).problemOf(bob, [expired, issuing]), null);
+    const bare = person(issuing, { more: [accessTo({ issuer: 'http://ca.example/issuing.cer' })] });
+    assert.equal(await stage(top).problemOf(bare, []), null);
+  });
+
+  it('requires emailProtection wherever there is an extended key usage', async () => {
+    const { problemOf } = stage(top);
+    for (const usage of [SERVER_AUTH, OID.anyExtendedKeyUsage]) {
+      const notForEmail = authority(top, 'TLS', { extendedUsage: [usage], ...years });
+      assert.equal(await problemOf(person(notForEmail), [notForEmail]), 'wrong-usage');
+      assert.equal(await problemOf(person(issuing, { extendedUsage: [usage] })), 'wrong-usage');
+    }
+  });
+
+  it('does not vouch for time stamps, unlike the same root as a private CA', async () => {
+    const usage = extension('2.5.29.37', sequence(oid(OID.timeStamping)), true);
+    const stamper = make({ name: 'TSA', issuer: top, usage: ['digitalSignature'], more: [usage] });
+    const { problemOf, record } = stage(top);
+    assert.notEqual(await problemOf(stamper, [], { purpose: 'time-stamp' }), null);
+    record(anchored(top));
+    assert.equal(await problemOf(stamper, [], { purpose: 'time-stamp' }), null);
+  });
+
+  it("compares its distrust date with the start of the signer's validity, also on a cross-certified path", async () => {
+    const { problemOf, unknown } = stage({ ...top, distrustAfter: NOW - 10 * DAY }, other);
+    assert.equal(await problemOf(bob), null);
+    const later = person(issuing, { notBefore: NOW - 10 * DAY + 1000 });
+    assert.equal(await problemOf(later), 'not-trusted');
+    assert.equal(await problemOf(later, [issuing, cross]), 'not-trusted');
+    assert.deepEqual(unknown, []);
+  });
+
+  it('is not trusted before it is approved', async () => {
+    const { problemOf, run, update } = stage(other);
+    run({ type: 'ConfigurePublicRoots', additions: 'approved', at: NOW });
+    update(other, top);
+    assert.notEqual(await problemOf(bob), null);
+    run({ ...distrust, type: 'TrustPublicRoot' });
+    assert.equal(await problemOf(bob), null);
+  });
+
+  it('counts as a trusted CA, with its intermediates, until it is distrusted', () => {
+    const { models, run } = stage(top);
+    const isTrusted = ({ certificate }: Made): boolean => {
+      const facts = factsOfCertificate(certificate, null);
+      return isTrustedAuthority(models, { status: 'known', trust: 'by-path', origin: 'operator', facts });
+    };
+    assert.deepEqual([top, issuing, other].map(isTrusted), [true, true, false]);
+    run(distrust);
+    assert.deepEqual([top, issuing].map(isTrusted), [false, false]);
+  });
+});
+
+describe("an operator's decision", () => {
+  it('to distrust a root covers its cross-certificates and reissues, and survives updates', async () => {
+    const { problemOf, run, update, unknown } = stage(top, other);
+    run(distrust);
+    assert.equal(await problemOf(bob, [issuing, cross]), 'not-trusted');
+    assert.deepEqual(unknown, [], 'its CAs are not offered for a decision');
+    update(other);
+    assert.equal(await problemOf(bob, [issuing, cross]), 'not-trusted');
+    update(other, root({ name: 'Public Root', key: top.key, ...years }));
+    assert.equal(await problemOf(bob), 'not-trusted');
+  });
+
+  it('to distrust a CA in the certificate list also wins over the public list', async () => {
+    for (const ca of [top, issuing]) {
+      const { problemOf, record } = stage(top, other);
+      const facts = factsOfCertificate(ca.certificate, null);
+      const certificate = facts.sha256;
+      record(
+        { certificate, event: { type: 'CertificateImported', origin: 'operator', ...facts, at: NOW } },
+        { certificate, event: { type: 'CertificateDistrusted', at: NOW } },
+      );
+      assert.equal(await problemOf(bob, [issuing, cross]), 'not-trusted');
+    }
+  });
+
+  it('to trust a root outlasts its distrust date and its removal from the list', async () => {
+    const { problemOf, record, update } = stage({ ...top, distrustAfter: 0 }, other);
+    record(anchored(top));
+    assert.equal(await problemOf(bob), null);
+    update(other);
+    assert.equal(await problemOf(bob), null);
+  });
+});
