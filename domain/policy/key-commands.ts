@@ -3,7 +3,7 @@
  * keys and certificates. A rule set can rename them in its own commands (docs/guides/rules.md).
  */
 
-import { commandWord, wordsInBraces } from '#domain/formats/mime/subject.ts';
+import { commandWord, markedWords, wordsInBraces } from '#domain/formats/mime/subject.ts';
 import type { SignMethod } from './facts.ts';
 import type { RuleSetProblem } from './schema-problems.ts';
 import { typoTarget } from './subject-commands.ts';
@@ -47,6 +47,13 @@ export function commandWarnings(configured: WrittenCommands): RuleSetProblem[] {
       if (target !== null && !Object.hasOwn(effectiveCommands(configured), target))
         return [
           { path: `commands.${command}`, message: `'${written}' refers to a command that is not defined` },
+        ];
+      if (word.startsWith('#') && !markedWords(word).includes(word))
+        return [
+          {
+            path: `commands.${command}`,
+            message: `'${written}' is not a valid command: write one word after #`,
+          },
         ];
       const message =
         wordsInBraces(`{${word}}`)[0] !== word

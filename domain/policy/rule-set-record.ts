@@ -30,7 +30,7 @@ const WITH_EXTENSIONS = 2;
 /** The schema version that added webmail. */
 const WITH_WEBMAIL = 3;
 /**
- * The schema version that added the command forms `[secure]` and `~secure`. An older gateway would ignore them and send
+ * The schema version that added the command forms `[secure]`, `#secure` and `~secure`. An older gateway would ignore them and send
  * the message unencrypted.
  */
 const WITH_COMMAND_FORMS = 4;
@@ -86,7 +86,8 @@ const OLD_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weakCiphe
 
 export function schemaOfRuleSet(ruleSet: RuleSet): number {
   const words = Object.values(ruleSet.commands).flat().map(commandWord);
-  if (words.some((word) => /^\[.+\]$/.test(word) || typoTarget(word) !== null)) return WITH_COMMAND_FORMS;
+  if (words.some((word) => /^(?:\[.+\]|#.+)$/.test(word) || typoTarget(word) !== null))
+    return WITH_COMMAND_FORMS;
   const isOld =
     Object.entries(ruleSet).every(([key, value]) => value === undefined || OLD_KEYS.has(key)) &&
     !Object.values(ruleSet.commands).some(Array.isArray);

@@ -30,11 +30,11 @@ export function commandsGiven(
 }
 
 /**
- * Both arguments are in the form that `markedWords` returns. Square brackets never count, because mailing lists and
+ * Both arguments are in the form that `markedWords` returns. Square brackets and `#` never count, because mailing lists and
  * ticket systems use them for their own tags. A word with `=` belongs to a command that takes a value.
  */
 function isNearMiss(written: string, command: string): boolean {
-  if (written.startsWith('[') || command.startsWith('[') || written.includes('=')) return false;
+  if (/^[[#]/.test(written) || /^[[#]/.test(command) || written.includes('=')) return false;
   const word = written.replace(/^\{/, '');
   if (command.length < 4) return word === command;
   // For example {encryption}, {secure!} and {send secure}.

@@ -32,19 +32,30 @@ export function wordsInBraces(subject: string): string[] {
   return textsInBraces(subject).map(commandWord);
 }
 
-/** A word of at most 58 characters in square brackets. */
-const BRACKETED = /[[［]([^[\]［］]{1,58})[\]］]/gu;
+/** Text in square brackets, which may be a list of words or carry a value. */
+const BRACKETED = /[[［]([^[\]［］]{1,200})[\]］]/gu;
+/** A word such as `#secure` or `#secure#`. */
+const HASHED = /#(\p{L}[\p{L}\p{M}\p{N}_]*)(?:#(?!\p{L}))?/gu;
 /** A word of which one brace is missing or mistyped, as in `{secure` and `[secure}`. */
 const HALF_BRACED = /\{ ?(\p{L}{1,60})|(?<!\p{L})(\p{L}{1,60}) ?\}/gu;
 
 const bracketedWord = (text: string): string => `[${commandWord(text)}]`;
+/** `pw:secret` is the word `[pw:]`. */
+const itemWord = (item: string): string => bracketedWord(item.replace(/(?<!\s)\s*:.*/su, ':'));
+const hashedWord = (text: string): string => `#${commandWord(text)}`;
 
-/** Everything in a subject that may be meant as a command: `{a}` as `a`, `[b]` as `[b]`, and `{c` or `c}` as `{c`. */
+/**
+ * Everything in a subject that may be meant as a command: `{a}` as `a`, `[b]` as `[b]`, `{c` or `c}` as `{c`, and `#d` as
+ * `#d`. `[e, f:value]` also counts as `[e]` and `[f:]`.
+ */
 export function markedWords(subject: string): string[] {
   const halves = subject.normalize('NFC').replace(COMMAND, ' ').matchAll(HALF_BRACED);
   return [
     ...wordsInBraces(subject),
-    ...[...subject.matchAll(BRACKETED)].map(([, text = '']) => bracketedWord(text)),
+    ...[...subject.matchAll(BRACKETED)].flatMap(([, text = '']) => [
+      ...new Set([bracketedWord(text), ...text.split(',').map(itemWord)]),
+    ]),
+    ...[...subject.matchAll(HASHED)].map(([, text = '']) => hashedWord(text)),
     ...[...halves].map(([, opened, closed = '']) => `{${commandWord(opened ?? closed)}`),
   ];
 }
@@ -62,7 +73,7 @@ export function textsInBraces(subject: string): string[] {
 /**
  * Removes the given commands from a subject, or returns it unchanged if it has none. `commands` are normalised by
  * `commandWord` and have no braces. One that ends with `=` is removed along with its value; one in square brackets
- * matches square brackets instead of braces.
+ * or after `#` is written that way instead of in braces.
  */
 export function withoutCommands(subject: string, commands: ReadonlySet<string>): string {
   let rest = subject;
@@ -72,7 +83,7 @@ export function withoutCommands(subject: string, commands: ReadonlySet<string>):
     if (next === rest) return rest;
     rest = next;
   }
-  return rest.replace(/[{}[\]｛｝［］]/g, '');
+  return rest.replace(/[{}[\]｛｝［］#]/g, '');
 }
 
 const DEPTH_MAX = 10; // Deeper nesting can only be an attempt to smuggle a command through.
@@ -80,8 +91,21 @@ const DEPTH_MAX = 10; // Deeper nesting can only be an attempt to smuggle a comm
 function removeCommandsOnce(subject: string, commands: ReadonlySet<string>): string {
   const rest = subject
     .replace(COMMAND, (whole, word: string) => (isCommand(commandWord(word), commands) ? '' : whole))
-    .replace(BRACKETED, (whole, word: string) => (commands.has(bracketedWord(word)) ? '' : whole));
+    .replace(BRACKETED, (whole, text: string) => withoutItems(whole, text, commands))
+    .replace(HASHED, (whole, word: string) => (commands.has(hashedWord(word)) ? '' : whole));
   return rest === subject ? subject : rest.replace(/ {2,}/g, ' ').trim();
+}
+
+/** A value, which may be a password, can contain commas, so nothing after it is kept. */
+function withoutItems(whole: string, text: string, commands: ReadonlySet<string>): string {
+  if (commands.has(bracketedWord(text))) return '';
+  const items = text.split(',');
+  const valueAt = items.findIndex((item) => item.includes(':') && commands.has(itemWord(item)));
+  const kept = items
+    .slice(0, valueAt < 0 ? undefined : valueAt)
+    .filter((item) => !commands.has(itemWord(item)));
+  if (kept.length === items.length) return whole;
+  return kept.length === 0 ? '' : `[${kept.join(',').trim()}]`;
 }
 
 function isCommand(word: string, commands: ReadonlySet<string>): boolean {

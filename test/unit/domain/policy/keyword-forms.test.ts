@@ -1,0 +1,46 @@
+/** The forms of subject keywords that other gateways use. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { markedWords, withoutCommands } from '#domain/formats/mime/subject.ts';
+import { commandWarnings } from '#domain/policy/key-commands.ts';
+import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
+import { commandsGiven } from '#domain/policy/subject-commands.ts';
+import { seededRandom } from '../../../support/fault/seeded-random.ts';
+
+const COMMANDS = {
+  hash: ['#secure'],
+  list: ['[pdf]'],
+  value: ['[pw:]'],
+  other: ['encrypt'],
+  typo: ['~other'],
+};
+const WORDS = new Set(Object.values(COMMANDS).flat());
+const given = (subject: string): string => [...commandsGiven(markedWords(subject), COMMANDS)].join();
+
+it('finds and removes keywords after #, in lists and with values', () => {
+  for (const [subject, commands, rest] of [
+    ['Results #Secure', 'hash', 'Results'],
+    ['#secure# Results', 'hash', 'Results'],
+    ['Results#secure#42', 'hash', 'Results42'],
+    ['#secured #encrypt #42', '', '#secured #encrypt #42'],
+    ['[urgent, PDF] Results', 'list', '[urgent] Results'],
+    ['[PDF, PW : a,b:c ] Results', 'list,value', 'Results'],
+    ['[Ticket: 4, pdfs] Results', '', '[Ticket: 4, pdfs] Results'],
+  ] as const)
+    assert.deepEqual([given(subject), withoutCommands(subject, WORDS)], [commands, rest], subject);
+});
+
+it('leaves no keyword in any subject', () => {
+  const random = seededRandom(17);
+  const parts = ['#', 'secure', '[', ']', 'pdf', 'pw', ':', ',', ' ', '#secure', '[pdf]'];
+  for (let round = 0; round < 5000; round++) {
+    const subject = Array.from({ length: 10 }, () => parts[Math.floor(random() * parts.length)]).join('');
+    assert.equal(given(withoutCommands(subject, WORDS)), '', subject);
+  }
+});
+
+it('keeps # keywords from gateways that would ignore them, and warns about those that cannot match', () => {
+  assert.equal(schemaOfRuleSet({ version: 1, commands: { secure: '#secure' }, rules: [] }), 4);
+  assert.deepEqual(commandWarnings({ secure: '#secure' }), []);
+  assert.match(commandWarnings({ secure: '#send secure' })[0]?.message ?? '', /one word after #/);
+});
