@@ -63,9 +63,15 @@ export class PdfProjection implements Projection<SavedPdf> {
     this.policy = saved.policy;
   }
 
-  /** The sender half of the password's pair: this sender or, if the policy says so, all senders. */
-  senderOfPair(sender: string, organisation: string | null): string {
-    return this.policy.passwordPer === 'recipient' ? anySenderOf(organisation ?? FIRST_ORGANISATION) : sender;
+  /**
+   * The sender half of the password's pair: this sender or, if the policy says so, all senders. A recipient whose password
+   * was imported for all senders keeps sharing one, except with senders who have their own.
+   */
+  senderOfPair(sender: string, recipient: string, organisation: string | null): string {
+    const anySender = anySenderOf(organisation ?? FIRST_ORGANISATION);
+    if (this.policy.passwordPer === 'recipient') return anySender;
+    const isImported = this.pair(anySender, recipient).passwords.some(({ origin }) => origin === 'imported');
+    return isImported && this.pair(sender, recipient).passwords.length === 0 ? anySender : sender;
   }
 
   pair(sender: string, recipient: string): PdfPair {

@@ -86,6 +86,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'RuleBookDraftSaved:4 RuleBookPublished:4 ' +
       'FailoverDrillFinished ' +
       'PublicRootsConfigured PublicRootsUpdated PublicRootTrusted PublicRootDistrusted ' +
+      'PdfPasswordSet:3 ' +
       'ExternalIssuerSet:2 ExternalIssuerRemoved:2 ' +
       'SharedCertificateUploaded SharedCertificateRemoved SharedCertificateOrdered SharedCertificateOrderEnded ' +
       'SharedCertificateAttemptBegun SharedCertificateAttemptFailed SharedCertificateIssued ServerCertificateRemoved ' +

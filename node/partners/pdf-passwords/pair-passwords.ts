@@ -103,7 +103,7 @@ export async function setPassword(
   pair: PairName,
   input: {
     readonly password: string;
-    readonly origin: Exclude<PdfPasswordOrigin, 'made'>;
+    readonly origin: Exclude<PdfPasswordOrigin, 'made' | 'imported'>;
     /** The message whose subject gave it, which may be processed twice; otherwise empty. */
     readonly spoolId: string;
   },
@@ -126,6 +126,34 @@ export async function setPassword(
   };
   const { refusal } = await recordPassword(ports, policy, pair, change, meta);
   return refusal ? { kind: 'refused', refusal } : { kind: 'done' };
+}
+
+/** Records a password from another gateway, however weak. Returns false if the pair has a current one, which is kept. */
+export async function importPassword(
+  { ledger, keys }: PairPorts,
+  policy: PdfPolicy,
+  pair: PairName,
+  password: string,
+  meta: CommandMeta,
+): Promise<boolean> {
+  let isSet = false;
+  const change: PasswordChange = {
+    type: 'MakePdfPassword',
+    origin: 'imported',
+    spoolId: '',
+    seal: (subject, eventRef) => keys.sealPdfPassword({ password, subject, eventRef }),
+    isDone(state, appended) {
+      isSet = appended;
+      return appended || currentPassword(state, meta.atMs) !== null;
+    },
+  };
+  // Without the offline journal: an operator's change needs a majority.
+  const online: PairPorts['ledger'] = {
+    readStream: (...request) => ledger.readStream(...request),
+    append: (...request) => ledger.append(...request),
+  };
+  await recordPassword({ ledger: online, keys }, policy, pair, change, meta);
+  return isSet;
 }
 
 interface PasswordChange {

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Instant } from '#domain/kernel/decider.ts';
 import { isOnlyInDirectory } from '#domain/pki/certificates/certificate.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { type CertifiedKey, keysOf, type SmimeKeys } from '#domain/users/person.ts';
 import { isPostQuantum } from '#node/formats/crypto/x509/post-quantum.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
@@ -25,6 +26,22 @@ export function certifiedKeys(models: ReadModels, address: string): CertifiedOwn
     const key = keys.get(certificate.facts.publicKeySha256);
     return key === undefined ? [] : [{ certificate, key }];
   });
+}
+
+/**
+ * The keys for a certificate that is assigned to an address in `domain`. Another gateway's domain certificate may contain
+ * any address or none, so its key is recorded under a domain's reserved address instead.
+ */
+export function keysOfAssigned(models: ReadModels, sha256: string, domain: string): CertifiedOwnKey[] {
+  const certificate = models.certificates.get(sha256);
+  if (!certificate) return [];
+  const { addresses, keyId, publicKeySha256 } = certificate.facts;
+  const importedWith = keyId === null ? null : models.ownKeys.get(keyId);
+  return [...addresses, domainKeysAddress(domain)]
+    .flatMap((owner) => models.ownKeys.ofAddress(owner))
+    .concat(importedWith?.facts.owner.kind === 'person' ? importedWith : [])
+    .filter((key) => publicKeyOf(key).sha256 === publicKeySha256)
+    .map((key) => ({ certificate, key }));
 }
 
 /** The user's key that a certificate belongs to, for example after a request to an external CA. */

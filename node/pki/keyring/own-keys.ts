@@ -3,10 +3,11 @@
  *
  * `models.reach` holds the keys that operators assigned to addresses and domains.
  */
+import { domainOf } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
-import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import { certifiedKeys, keysOfAssigned } from '#node/pki/ca/certified-keys.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -33,12 +34,9 @@ export interface OwnOpenPgpKey {
  * to it, since partners keep using a renamed user's old certificate; and those of its mail domain.
  */
 export function decryptCertificates(models: ReadModels, address: string): OwnCertificate[] {
-  const assigned = assignedKeys(models, address, 'smime').flatMap((sha256) => {
-    const owners = models.certificates.get(sha256)?.facts.addresses ?? [];
-    return owners.flatMap((owner) =>
-      certifiedKeys(models, owner).filter(({ certificate }) => certificate.facts.sha256 === sha256),
-    );
-  });
+  const assigned = assignedKeys(models, address, 'smime').flatMap((sha256) =>
+    keysOfAssigned(models, sha256, domainOf(address)),
+  );
   const names = [...new Set([address, domainKeysOf(address)])];
   const all = [...names.flatMap((name) => certifiedKeys(models, name)), ...assigned];
   const unique = new Map(all.map((item) => [item.certificate.facts.sha256, item]));
@@ -47,8 +45,7 @@ export function decryptCertificates(models: ReadModels, address: string): OwnCer
   );
 }
 
-const domainKeysOf = (address: string): string =>
-  domainKeysAddress(address.slice(address.lastIndexOf('@') + 1));
+const domainKeysOf = (address: string): string => domainKeysAddress(domainOf(address));
 
 /** Fingerprints of what operators assigned to the address or its domain. */
 function assignedKeys({ reach }: ReadModels, address: string, technology: 'smime' | 'openpgp'): string[] {

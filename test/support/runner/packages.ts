@@ -25,6 +25,7 @@ const INSTALLED = {
   'libnss3-tools': 'certutil',
   'mupdf-tools': 'mutool',
   openssl: 'openssl',
+  'p7zip-full': '7z',
   pebble: 'pebble',
   'poppler-utils': 'pdftotext',
   postfix: '/usr/sbin/postfix',
@@ -52,6 +53,7 @@ const INSTALLED = {
   unbound: '/usr/sbin/unbound',
   unzip: 'unzip',
   'ytnef-tools': 'ytnef',
+  zip: 'zip',
 } as const;
 
 /** These conflict with Postfix, so they are unpacked into .build, and only their libraries are installed. */

@@ -39,6 +39,7 @@ const PEERS = [
   'gpgsm',
   'ldap-utils',
   'libnss3-tools',
+  'p7zip-full',
   'postfix',
   'rclone',
   'rsyslog',
@@ -47,6 +48,7 @@ const PEERS = [
   'slapd',
   'squid',
   'swaks',
+  'zip',
 ] as const;
 const SAMBA = ['samba', 'samba-ad-provision', 'samba-dsdb-modules', 'samba-vfs-modules'] as const;
 

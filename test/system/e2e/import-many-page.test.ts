@@ -38,3 +38,37 @@ it('shows the fingerprints in a ZIP before importing it, lists rejected entries 
   assert.equal((await download).suggestedFilename(), 'import.csv');
   assert.deepEqual(stage.complaints, []);
 });
+
+it('asks for the domain list and a reason when importing domain keys', async () => {
+  const { page, web } = stage;
+  await page.goto(`${web.url}/certificates`);
+  await page.getByRole('button', { name: 'Import' }).click();
+  await page.getByRole('link', { name: 'Bulk import (ZIP' }).click();
+  await page.getByLabel('Contents').selectOption('Domain keys');
+  const choose = (index: number, name: string) =>
+    page
+      .locator('input[type=file]')
+      .nth(index)
+      .setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from('a') });
+  await choose(0, 'domain-keys.zip');
+  await choose(1, 'domains.csv');
+  await page.getByRole('button', { name: 'Preview contents' }).click();
+  await page.getByText('used for every address in its domain').waitFor();
+  await stage.accessible('import domain keys');
+  await page.setViewportSize(PHONE);
+  await stage.fitsWidth('import domain keys');
+  await stage.readableInDark('import domain keys');
+  await page.setViewportSize(DESK);
+  await page.getByLabel('Reason').fill('migration');
+  const request = page.waitForRequest('**/trpc/imports.start*');
+  await page.getByRole('button', { name: 'Confirm import' }).click();
+  const sent = (await request).postData() ?? '';
+  for (const part of [
+    '"content":"domain-keys"',
+    '"domainsBase64":"YQ=="',
+    '"reason":"migration"',
+    '"look":false',
+  ])
+    assert.ok(sent.includes(part), sent);
+  await page.getByText('1 imported, 0 already present, 1 rejected').waitFor();
+});

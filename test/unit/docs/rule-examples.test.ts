@@ -15,6 +15,12 @@ describe('docs/guides/rules.md', () => {
       else assert.ok(told.includes(example.result), told);
     });
 
+  for (const example of examplesOf(readFileSync('docs/guides/migration.md', 'utf8')))
+    it(`migration.md, line ${example.line}: ${example.words} ${example.result}`, async () => {
+      const { told } = await decide(example);
+      assert.ok(example.result !== null && told.includes(example.result), told);
+    });
+
   it('has an example of each condition and action', () => {
     const written = examples.map(({ book }) => JSON.stringify(book)).join('\n');
     const wanted = [

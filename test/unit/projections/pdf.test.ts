@@ -38,10 +38,14 @@ describe('the passwords of pairs', () => {
   });
   it('belong to a pair or to a recipient, depending on the policy', () => {
     const policy = { ...DEFAULT_PDF_POLICY, passwordPer: 'recipient' as const };
-    assert.equal(rowsAfter().senderOfPair(alice, 'first'), alice);
+    assert.equal(rowsAfter().senderOfPair(alice, 'bob@partner.example', 'first'), alice);
     const rows = rowsAfter({ pdfPolicy: true, event: { type: 'PdfPolicySet', policy, at: 5 } });
-    assert.equal(rows.senderOfPair(alice, 'first'), '*');
-    assert.equal(rows.senderOfPair('mayor@town.example', 'town'), '*@town', 'no password of another company');
+    assert.equal(rows.senderOfPair(alice, 'bob@partner.example', 'first'), '*');
+    assert.equal(
+      rows.senderOfPair('mayor@town.example', 'bob@partner.example', 'town'),
+      '*@town',
+      'no password of another company',
+    );
   });
 });
 

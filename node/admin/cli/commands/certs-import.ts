@@ -1,18 +1,15 @@
-/** `sealgate certs import`, `bulk-import` and `lookup`: certificates and keys from files and key servers. */
+/** `sealgate certs import` and `lookup`: certificates and keys from files and key servers. */
 
-import { randomUUID } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import type { Api, Input, Output } from '#node/admin/client/api.ts';
+import type { Output } from '#node/admin/client/api.ts';
 import { readPasswordFile, TextFileError } from '#node/platform/config/read-text-file.ts';
 import {
   arg,
   type CommandContext,
   command,
   dryRun,
-  flag,
   need,
   option,
   optionalReason,
@@ -20,23 +17,16 @@ import {
   variadicArg,
 } from '../core/command.ts';
 import { failureMessage } from '../core/errors.ts';
-import { align, formatDate, indent, type Lines, singleLines } from '../core/output.ts';
-import { confirm } from '../core/prompt.ts';
-import { base64File, outputFile, passwordFile, readBase64, valueType } from '../core/values.ts';
+import { align, formatDate, indent, type Lines } from '../core/output.ts';
+import { readBase64, valueType } from '../core/values.ts';
 
 type Report = Output<'certificates.import'>;
 type Entry = Report['entries'][number];
-type Job = Output<'imports.state'>;
+type JobEntry = Output<'imports.state'>['entries'][number];
 
-const UPLOAD_CHUNK_BYTES = 4 * 1024 * 1024;
-const POLL_MS = 500;
-const LISTED_REJECTIONS_MAX = 20;
-const IMPORT_QUESTION =
-  'External certificates and keys are trusted as soon as they are imported. Import these?';
+export const isRejected = ({ outcome }: JobEntry | Entry): boolean => outcome === 'refused';
 
-const isRejected = ({ outcome }: Entry): boolean => outcome === 'refused';
-
-function formatEntry({ outcome, what, name, note, about: details }: Entry): Lines {
+export function formatEntry({ outcome, what, name, note, about: details }: JobEntry | Entry): Lines {
   const expiry = details?.notAfterMs ? `until ${formatDate(details.notAfterMs)}` : 'no expiry';
   return [
     `${outcome.replace('-', ' ')}  ${what.replace('-', ' ')}  ${name}  ${note}`.trimEnd(),
@@ -118,84 +108,6 @@ function readPasswordCandidates(file: string): string[] {
     );
     return [...new Set(candidates)];
   }
-}
-
-export const bulkImportCommand = command({
-  summary: 'Import and trust a ZIP file with thousands of certificates and keys',
-  details: 'At a terminal, lists them and asks for confirmation first.',
-  args: { file: arg('FILE') },
-  options: {
-    dryRun,
-    yes: flag('Do not ask for confirmation'),
-    passwordFile: option(passwordFile, 'File that contains the password of the private keys'),
-    passwords: option(base64File, 'Table of file names and their passwords'),
-    out: option(outputFile, 'Write the report to this CSV file'),
-    reason: optionalReason,
-  },
-  async run({ api, print }, { file, dryRun, yes, passwordFile: password = '', passwords, out, reason }) {
-    // Read once, so that what is imported is exactly what was shown.
-    const bytes = readFileSync(file);
-    const request = { fileName: basename(file), password, passwordsBase64: passwords?.base64 ?? '', reason };
-    if (process.stdin.isTTY && !dryRun && !yes) {
-      const { id, job } = await runJob(api, bytes, { ...request, look: true });
-      process.stderr.write(
-        `\r${singleLines(formatPreview(await withAllEntries(api, id, job))).join('\n')}\n`,
-      );
-      if (!(await confirm(IMPORT_QUESTION))) return false;
-    }
-    const { id, job } = await runJob(api, bytes, { ...request, look: dryRun });
-    if (out !== undefined)
-      writeFileSync(out, Buffer.from((await api.imports.report.query({ id })).base64, 'base64'));
-    if (dryRun) {
-      const preview = await withAllEntries(api, id, job);
-      print(preview, formatPreview(preview), 'Nothing was imported.');
-    } else print(job, formatResult(job));
-    return job.counts.refused === 0;
-  },
-});
-
-async function runJob(api: Api, bytes: Buffer, request: Omit<Input<'imports.start'>, 'id'>) {
-  const id = randomUUID();
-  for (let offset = 0; offset < bytes.length; ) {
-    const base64 = bytes.subarray(offset, offset + UPLOAD_CHUNK_BYTES).toString('base64');
-    offset = (await api.imports.upload.mutate({ id, offset, base64 })).receivedBytes;
-  }
-  await api.imports.start.mutate({ id, ...request });
-  for (; ; await sleep(POLL_MS)) {
-    const job = await fetchJob(api, id, 0);
-    if (job.state === 'done') return { id, job };
-    if (process.stderr.isTTY) process.stderr.write(`\r${job.files} files`);
-  }
-}
-
-async function fetchJob(api: Api, id: string, from: number): Promise<Job> {
-  const job = await api.imports.state.query({ id, from });
-  if (job.state !== 'gone') return job;
-  throw new CommandFailed('The gateway was restarted. Repeat the command to resume the import.');
-}
-
-async function withAllEntries(api: Api, id: string, job: Job): Promise<Job> {
-  const entries: Job['entries'][number][] = [];
-  for (;;) {
-    const page = await fetchJob(api, id, entries.length);
-    if (page.entries.length === 0) return { ...job, entries };
-    entries.push(...page.entries);
-  }
-}
-
-const formatPreview = ({ entries, files, counts }: Job): Lines => [
-  entries.map(formatEntry),
-  `${files} files: ${counts.new} new, ${counts['already-known']} already known, ${counts.refused} refused`,
-];
-
-function formatResult({ files, filesBefore, counts, entries }: Job): Lines {
-  const rejections = entries.filter(isRejected).slice(0, LISTED_REJECTIONS_MAX);
-  return [
-    filesBefore > 0 && `${filesBefore} files were processed earlier`,
-    `${files} files: ${counts.imported} imported, ${counts['already-known']} already known, ${counts.refused} refused`,
-    rejections.map(({ file, note }) => `refused  ${file}  ${note}`),
-    counts.refused > rejections.length && `${counts.refused - rejections.length} more: use --out FILE`,
-  ];
 }
 
 export const lookupCommand = command({

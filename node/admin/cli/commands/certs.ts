@@ -31,7 +31,8 @@ import {
 } from '../core/output.ts';
 import { fetchPages, listOptions, printPage } from '../core/paging.ts';
 import { integer, orEmpty, out, outputFile, passwordFile, unchecked, yesNo } from '../core/values.ts';
-import { bulkImportCommand, importCommand, lookupCommand } from './certs-import.ts';
+import { bulkImportCommand } from './bulk-import.ts';
+import { importCommand, lookupCommand } from './certs-import.ts';
 
 type Row = Output<'certificates.list'>['rows'][number];
 

@@ -20,6 +20,7 @@ import { mutate } from '../core/handlers.ts';
 import { formatTime, table } from '../core/output.ts';
 import { fetchPages, listOptions, printPage } from '../core/paging.ts';
 import { number, orEmpty, outputFile, unchecked, valueType, yamlFile } from '../core/values.ts';
+import { importPdfPasswordsCommand } from './bulk-import.ts';
 import { previewOptions, savedTemplate, templateDomain } from './notices.ts';
 
 type Template = Input<'pdf.setTemplate'>['template'];
@@ -98,6 +99,8 @@ export const commands: Commands = {
       print({ password }, password);
     },
   }),
+
+  'pdf import-passwords': importPdfPasswordsCommand,
 
   'pdf reset': command({
     summary: "Use a new password for the pair's next message",

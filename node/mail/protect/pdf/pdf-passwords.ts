@@ -90,7 +90,7 @@ export function pdfPasswordHandler(ports: PdfPasswordPorts): PdfPasswordHandler 
 const pairOf = ({ models }: PdfPasswordPorts, request: PdfPasswordRequest): PairName => ({
   sender:
     request.pairSender ??
-    models.pdf.senderOfPair(request.sender, models.people.organisationOf(request.sender)),
+    models.pdf.senderOfPair(request.sender, request.recipient, models.people.organisationOf(request.sender)),
   recipient: request.recipient,
 });
 

@@ -68,7 +68,7 @@ async function isPdfReady(
 ): Promise<boolean> {
   const { pdf, people } = ports.models;
   const pair = {
-    sender: pdf.senderOfPair(wait.sender, people.organisationOf(wait.sender)),
+    sender: pdf.senderOfPair(wait.sender, wait.recipient, people.organisationOf(wait.sender)),
     recipient: wait.recipient,
   };
   const password = currentPassword(pdf.pair(pair.sender, pair.recipient), ports.nowMs());

@@ -165,7 +165,11 @@ function pdfFacts(
   nowMs: number,
 ): PdfFacts {
   const { sender, zone, receivedAtMs } = request;
-  const pairSender = models.pdf.senderOfPair(sender ?? '', models.people.organisationOf(sender ?? ''));
+  const pairSender = models.pdf.senderOfPair(
+    sender ?? '',
+    recipient,
+    models.people.organisationOf(sender ?? ''),
+  );
   return pdfFactsOf({
     sender,
     senderIsOurs: mayReceivePasswords(sender, scope),

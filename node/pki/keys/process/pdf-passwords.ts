@@ -37,7 +37,7 @@ const recordedReveal = z.object({ password: z.number().int().positive() });
 
 /** A password that was made offline is known by this number instead of its stream version. */
 const ownNumberOf = ({ kind, schema, payload }: StoredEvent): number | null =>
-  kind === PDF_PASSWORD_EVENT && schema > 1
+  kind === PDF_PASSWORD_EVENT && schema === 2
     ? (parseCanonicalJson(payload) as { number: number }).number
     : null;
 

@@ -9,7 +9,9 @@ import { api } from '../../../api/client.ts';
 import { TextError } from '../../../api/error-text.ts';
 import { invalidate } from '../../../api/query-client.ts';
 import type { ImportJob } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
+import { SelectField } from '../../../components/fields.tsx';
 import { fileAsBase64, saveFile } from '../../../components/files.ts';
 import { formatDateTime } from '../../../components/format.tsx';
 import { StackForm } from '../../../components/forms.tsx';
@@ -21,23 +23,54 @@ import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 import { EntryDetails, OUTCOME_TONES } from '../report-list.tsx';
 
+/** What a file can contain, and the procedure that an operator needs for it. */
+const CONTENTS = [
+  ['keys', 'imports.start'],
+  ['domain-keys', 'certificates.assign'],
+  ['trusted-cas', 'certificates.setTrust'],
+  ['pdf-passwords', 'pdf.show'],
+] as const;
+type Content = (typeof CONTENTS)[number][0];
+
 export function BulkImportPage() {
   const { t } = useTranslation();
+  const can = useCan();
   const job = useImportJob();
   const form = useForm({
+    content: 'keys' as Content,
     file: null as File | null,
+    domains: null as File | null,
+    zipPassword: '',
     passwords: null as File | null,
     password: '',
     reason: '',
   });
-  const { file, passwords, password, reason } = form.values;
+  const { file, content, reason } = form.values;
   const submit = form.onSubmit(() => {
-    if (file) job.begin({ file, passwords, password, reason: '', isPreview: true });
+    if (file) job.begin({ ...form.values, file, reason: '', isPreview: true });
   });
   // Import what was previewed, even if the form has changed since.
   const confirm = form.onSubmit(() => {
     if (job.request) job.begin({ ...job.request, reason: reason.trim(), isPreview: false });
   });
+  const listField = (name: 'passwords' | 'domains') => (
+    <FileInput
+      label={t(`importMany.${name}`)}
+      description={t(`importMany.${name}Help`)}
+      {...form.field(name)}
+      clearable
+      clearButtonProps={{ 'aria-label': t('importMany.clear') }}
+    />
+  );
+  const passwordField = (name: 'password' | 'zipPassword') => (
+    <PasswordInput
+      label={t(`importMany.${name}`)}
+      description={t(`importMany.${name}Help`)}
+      {...form.field(name)}
+      autoComplete="off"
+    />
+  );
+  const previewed = job.request?.content ?? 'keys';
   const isPreview = job.request?.isPreview === true;
   return (
     <>
@@ -48,21 +81,24 @@ export function BulkImportPage() {
       <UnfinishedImports />
       <Surface>
         <StackForm onSubmit={submit} maw={560}>
-          <BodyText>{t('importMany.lead')}</BodyText>
+          <SelectField
+            label={t('importMany.content')}
+            data={CONTENTS.filter(([, needs]) => can(needs)).map(([value]) => ({
+              value,
+              label: t(`importMany.contents.${value}`),
+            }))}
+            {...form.field('content')}
+          />
+          <BodyText>{t(`importMany.lead.${content}`)}</BodyText>
           <FileInput label={t('importMany.file')} {...form.field('file')} required />
-          <PasswordInput
-            label={t('importMany.password')}
-            description={t('importMany.passwordHelp')}
-            {...form.field('password')}
-            autoComplete="off"
-          />
-          <FileInput
-            label={t('importMany.passwords')}
-            description={t('importMany.passwordsHelp')}
-            {...form.field('passwords')}
-            clearable
-            clearButtonProps={{ 'aria-label': t('importMany.clear') }}
-          />
+          {content === 'domain-keys' && listField('domains')}
+          {content !== 'pdf-passwords' && (
+            <>
+              {content !== 'trusted-cas' && passwordField('password')}
+              {content !== 'trusted-cas' && listField('passwords')}
+              {passwordField('zipPassword')}
+            </>
+          )}
           <Group>
             <Button type="submit" loading={job.isRunning} disabled={file === null}>
               {t('importMany.look')}
@@ -78,8 +114,15 @@ export function BulkImportPage() {
             job.state.state === 'done' &&
             job.state.counts.new + job.state.counts['already-known'] > 0 && (
               <StackForm onSubmit={confirm} maw={560} p="md">
-                <Notice tone="warn">{t('import.compare')}</Notice>
-                <TextInput label={t('import.reason')} {...form.field('reason')} maxLength={500} />
+                <Notice tone="warn">
+                  {t(previewed === 'keys' ? 'import.compare' : `importMany.warning.${previewed}`)}
+                </Notice>
+                <TextInput
+                  label={t(previewed === 'keys' ? 'import.reason' : 'importMany.reason')}
+                  required={previewed !== 'keys'}
+                  {...form.field('reason')}
+                  maxLength={500}
+                />
                 <Group>
                   <Button type="submit">{t('import.confirm')}</Button>
                 </Group>
@@ -200,7 +243,10 @@ const RETRIES = 5;
 
 interface ImportRequest {
   readonly file: File;
+  readonly content: Content;
   readonly passwords: File | null;
+  readonly domains: File | null;
+  readonly zipPassword: string;
   readonly password: string;
   readonly reason: string;
   /** Preview only: report the file's content without importing it. */
@@ -213,7 +259,7 @@ function useImportJob() {
   const [sent, setSent] = useState<number | null>(null);
   const save = useAction(() => api.imports.report.query({ id: id ?? '' }).then(saveFile));
   const begin = useMutation({
-    mutationFn: async ({ file, passwords, password, reason, isPreview }: ImportRequest) => {
+    mutationFn: async ({ file, passwords, domains, isPreview, ...options }: ImportRequest) => {
       const job = crypto.randomUUID();
       setId(null);
       save.reset();
@@ -225,7 +271,15 @@ function useImportJob() {
         );
       }
       const passwordsBase64 = passwords ? await fileAsBase64(passwords) : '';
-      const request = { id: job, fileName: file.name, password, passwordsBase64, reason, look: isPreview };
+      const domainsBase64 = domains && options.content === 'domain-keys' ? await fileAsBase64(domains) : '';
+      const request = {
+        ...options,
+        id: job,
+        fileName: file.name,
+        passwordsBase64,
+        domainsBase64,
+        look: isPreview,
+      };
       await withRetries(() => api.imports.start.mutate(request));
       setId(job);
     },
@@ -236,7 +290,7 @@ function useImportJob() {
     queryFn: async (): Promise<ImportJob> => {
       const state = await api.imports.state.query({ id: id ?? '' });
       if (state.state === 'gone') throw new TextError('importMany.gone');
-      if (state.state === 'done') await invalidate(['certificates']);
+      if (state.state === 'done') await invalidate(['certificates'], ['pdf']);
       return state;
     },
     enabled: id !== null,

@@ -238,7 +238,7 @@ const DAYS = 30;
 
 function statisticsOf(rows: readonly PdfPairRow[], pairs: readonly PdfPair[], nowMs: number): PdfStatistics {
   const byState = { 'in-force': 0, expired: 0, none: 0, invited: 0 };
-  const byOrigin = { made: 0, stated: 0, chosen: 0 };
+  const byOrigin = { made: 0, stated: 0, chosen: 0, imported: 0 };
   for (const { state, origin } of rows) {
     byState[state] += 1;
     if (origin) byOrigin[origin] += 1;

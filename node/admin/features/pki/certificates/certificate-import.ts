@@ -5,6 +5,7 @@
  * Private keys are decrypted before anything is recorded, so a wrong password changes nothing.
  */
 
+import { hash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
@@ -23,14 +24,23 @@ import {
   type StandaloneRevocation,
   standaloneRevocations,
 } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readCertificateBundle } from '#node/formats/crypto/x509/certificate-bundle.ts';
-import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
+import { addressesOf, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { ownKeyFor, updatedSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry, ImportReport } from './certificates-types.ts';
 import { importCertificate, previewCertificate } from './import-certificate.ts';
+import {
+  assignDomainKeys,
+  type DomainKey,
+  holdersOf,
+  openPgpDomainKey,
+  smimeDomainKey,
+} from './import-domain-keys.ts';
 import { importOwnOpenPgp, type OpenedOpenPgpKey, openOpenPgpKey } from './import-openpgp-keys.ts';
 import { importPartnerKey, previewPartnerKey } from './import-partner-key.ts';
+import { trustRoot } from './import-roots.ts';
 import {
   importSmimeKey,
   type OpenedFile,
@@ -40,7 +50,13 @@ import {
 } from './import-smime-keys.ts';
 import { openPgpAbilities, openPgpKeys } from './lazy-openpgp.ts';
 
-interface ImportRequest {
+export interface ImportPurpose {
+  /** The file contains domain keys, for these domains or, if there are none, for those that the keys name. */
+  readonly domains?: readonly string[];
+  readonly trustsRoots?: boolean;
+}
+
+interface ImportRequest extends ImportPurpose {
   readonly fileName: string;
   readonly bytes: Uint8Array;
   readonly password: string;
@@ -53,13 +69,20 @@ export async function importFile(
 ): Promise<ImportReport> {
   try {
     const opened = await openFile(deps, request);
+    const domainKeys = await domainKeysIn(deps, opened, request.domains, by.atMs);
     const entries = [
       ...opened.entries,
-      ...(await importSmime(deps, opened, by)),
-      ...(await importOpenPgp(deps, opened, by)),
+      ...(await importSmime(deps, opened, domainKeys, by)),
+      ...(await importOpenPgp(deps, opened, domainKeys, by)),
     ];
     requireReadableEntry(entries);
-    return { entries };
+    if (request.trustsRoots || request.domains) await awaitReadModels(deps);
+    return {
+      entries: [
+        ...(request.trustsRoots ? await withRootsTrusted(deps, opened, entries, by, false) : entries),
+        ...(await assignDomainKeys(deps, domainKeys, entries, by, false)),
+      ],
+    };
   } catch (error) {
     throw toRefusal(error as Error);
   } finally {
@@ -89,8 +112,62 @@ export async function previewFile(
   }
   for (const key of opened.partnerKeys) entries.push(await previewPartnerKey(deps, key, atMs));
   requireReadableEntry(entries);
-  return { entries };
+  const by = { actor: '', reason: '', requestId: '', atMs }; // Nothing is recorded.
+  const domainKeys = await domainKeysIn(deps, opened, request.domains, atMs);
+  return {
+    entries: [
+      ...(request.trustsRoots ? await withRootsTrusted(deps, opened, entries, by, true) : entries),
+      ...(await assignDomainKeys(deps, domainKeys, entries, by, true)),
+    ],
+  };
 }
+
+async function withRootsTrusted(
+  deps: ServiceDeps,
+  opened: ParsedImport,
+  entries: readonly ImportEntry[],
+  by: Actor,
+  isPreview: boolean,
+): Promise<ImportEntry[]> {
+  const byId = new Map(readableCertificates(opened).map((item) => [`smime/${item.sha256}`, item]));
+  const result: ImportEntry[] = [];
+  for (const entry of entries) {
+    const certificate = byId.get(entry.id ?? '');
+    result.push(certificate ? await trustRoot(deps, entry, certificate, by, isPreview) : entry);
+  }
+  return result;
+}
+
+/** A file's private keys or, if it has none, its public ones, without the CAs that accompany them. */
+async function domainKeysIn(
+  deps: ServiceDeps,
+  opened: ParsedImport,
+  listed: readonly string[] | undefined,
+  atMs: number,
+): Promise<DomainKey[]> {
+  if (!listed) return [];
+  const own = opened.smime.flatMap((file) => file.keys).map(({ source }) => hash('sha256', source.publicKey));
+  const known = own
+    .flatMap((publicKeySha256) => deps.models.certificates.ofKey(publicKeySha256))
+    .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
+  const all = [
+    ...new Map([...readableCertificates(opened), ...known].map((item) => [item.sha256, item])).values(),
+  ];
+  const leaves = all.some((item) => !isCa(item)) ? all.filter((item) => !isCa(item)) : all;
+  const certificates = own.length > 0 ? all.filter((item) => own.includes(item.publicKeySha256)) : leaves;
+  const keys = certificates.map((item) =>
+    smimeDomainKey(previewCertificate(deps, item, atMs), item, own.length > 0, listed),
+  );
+  const isOwn = opened.ownOpenPgp.length > 0;
+  for (const key of isOwn ? opened.ownOpenPgp.map(({ made }) => made.publicKey) : opened.partnerKeys) {
+    const entry = await previewPartnerKey(deps, key, atMs);
+    if (entry.id !== null) keys.push(openPgpDomainKey(entry, isOwn, listed));
+  }
+  return keys;
+}
+
+const readableCertificates = (opened: ParsedImport): X509Certificate[] =>
+  readCertificateBundle(certificatesOf(opened)).flatMap((entry) => (entry.ok ? [entry.certificate] : []));
 
 function requireReadableEntry(entries: readonly ImportEntry[]): void {
   if (entries.some((entry) => entry.what !== 'unreadable')) return;
@@ -178,14 +255,20 @@ async function openFile(deps: ServiceDeps, { bytes, password }: ImportRequest): 
   return opened;
 }
 
-async function importSmime(deps: ServiceDeps, opened: ParsedImport, by: Actor): Promise<ImportEntry[]> {
+async function importSmime(
+  deps: ServiceDeps,
+  opened: ParsedImport,
+  domainKeys: readonly DomainKey[],
+  by: Actor,
+): Promise<ImportEntry[]> {
   const bundle = readCertificateBundle(certificatesOf(opened));
   const certificates = bundle.flatMap((entry) => (entry.ok ? [entry.certificate] : []));
   const entries: ImportEntry[] = opened.smime.flatMap((file) => file.refused);
   const keyIds = new Map<string, string>();
   const users = new Set<string>();
   for (const key of opened.smime.flatMap((file) => file.keys)) {
-    const imported = await importSmimeKey(deps, key, certificates, by);
+    const holders = holdersOf(deps, domainKeys, hash('sha256', key.source.publicKey));
+    const imported = await importSmimeKey(deps, key, certificates, by, holders);
     entries.push(imported.entry);
     if (imported.keyId) keyIds.set(imported.publicKeySha256, imported.keyId);
     for (const address of imported.people) users.add(address);
@@ -206,11 +289,16 @@ async function importSmime(deps: ServiceDeps, opened: ParsedImport, by: Actor): 
   return entries;
 }
 
-async function importOpenPgp(deps: ServiceDeps, opened: ParsedImport, by: Actor): Promise<ImportEntry[]> {
+async function importOpenPgp(
+  deps: ServiceDeps,
+  opened: ParsedImport,
+  domainKeys: readonly DomainKey[],
+  by: Actor,
+): Promise<ImportEntry[]> {
   const entries: ImportEntry[] = [];
   const users = new Set<string>();
   for (const key of opened.ownOpenPgp) {
-    const imported = await importOwnOpenPgp(deps, key, by);
+    const imported = await importOwnOpenPgp(deps, key, by, holdersOf(deps, domainKeys, key.made.fingerprint));
     entries.push(imported.entry);
     for (const address of imported.people) users.add(address);
   }

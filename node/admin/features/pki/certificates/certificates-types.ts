@@ -126,8 +126,8 @@ export interface RecoverableKey {
 }
 
 export interface ImportEntry {
-  /** The kind of entry. */
-  readonly what: 'certificate' | 'authority' | 'private-key' | 'openpgp-key' | 'unreadable';
+  /** The kind of entry. `domain-key` is the assignment of a certificate or key to a domain. */
+  readonly what: 'certificate' | 'authority' | 'private-key' | 'openpgp-key' | 'domain-key' | 'unreadable';
   readonly name: string;
   /** `new` occurs only in a preview, for an entry that is not known yet. */
   readonly outcome: 'new' | 'imported' | 'already-known' | 'refused';

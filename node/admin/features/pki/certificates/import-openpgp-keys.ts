@@ -1,5 +1,6 @@
 /** Imports the OpenPGP private keys in a file, validating each separately. */
 
+import { addressKey } from '#domain/formats/address/address.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-capabilities.ts';
@@ -31,23 +32,26 @@ export async function openOpenPgpKey(
   };
 }
 
+/** A domain key is recorded under `holders` instead of its own addresses. */
 export async function importOwnOpenPgp(
   deps: ServiceDeps,
   { secretKey, passphrase, made }: OpenedOpenPgpKey,
   by: Actor,
+  holders: readonly string[],
 ): Promise<{ entry: ImportEntry; people: string[] }> {
   const { describeKey } = await openPgpKeys();
   const { abilitiesOfOwnKey } = await openPgpAbilities();
   const key = await describeKey(made.publicKey, by.atMs);
   const name = key.userIds[0] ?? key.fingerprint;
   const refused = (note: string) => ({ entry: refusedKey(name, note), people: [] });
-  if (key.addresses.length === 0) {
+  const addresses = holders.length > 0 ? holders : key.addresses;
+  if (addresses.length === 0) {
     return refused(
       "It contains no email address. Add a user ID with its owner's address and import it again.",
     );
   }
-  const internal = key.addresses.filter((address) => deps.models.people.domainOf(address) !== null);
-  const externalAddresses = key.addresses.filter((address) => !internal.includes(address));
+  const internal = addresses.filter((address) => deps.models.people.domainOf(address) !== null);
+  const externalAddresses = addresses.filter((address) => !internal.includes(address));
   if (internal.length === 0) return refused(notInMailDomains(externalAddresses));
   const abilities = await abilitiesOfOwnKey(made.publicKey, made.secretParts, by.atMs);
   const usage = usageOf(abilities);
@@ -66,7 +70,14 @@ export async function importOwnOpenPgp(
   const notes: string[] = [];
   let isNew = false;
   for (const address of internal) {
-    const recorded = await recordOwnKey(deps, source, address, by);
+    // Recipients would reject a signature by a key that does not contain the signer's address.
+    const isNamed = key.addresses.some((item) => addressKey(item) === addressKey(address));
+    const recorded = await recordOwnKey(
+      deps,
+      isNamed ? source : { ...source, usage: 'encrypt' },
+      address,
+      by,
+    );
     if (recorded.problem) notes.push(`${address}: ${recorded.problem}`);
     else users.push(address);
     isNew ||= recorded.isNew;

@@ -69,12 +69,16 @@ export interface ImportedSmimeKey {
   readonly people: readonly string[];
 }
 
-/** `certificates` are all those in the same file. A previously imported certificate is accepted too. */
+/**
+ * `certificates` are all those in the same file. A previously imported certificate is accepted too. A domain key is recorded
+ * under `holders` instead of its own addresses.
+ */
 export async function importSmimeKey(
   deps: ServiceDeps,
   { name, source }: SmimeKey,
   certificates: readonly X509Certificate[],
   by: Actor,
+  holders: readonly string[],
 ): Promise<ImportedSmimeKey> {
   const publicKeySha256 = createHash('sha256').update(source.publicKey).digest('hex');
   const known = deps.models.certificates
@@ -91,7 +95,8 @@ export async function importSmimeKey(
   if (facts.length === 0) {
     return rejected(name, 'Its certificate is unknown. Import the certificate first, then this key again.');
   }
-  const addresses = [...new Map(facts.flatMap((f) => f.addresses).map((a) => [addressKey(a), a])).values()];
+  const named = [...new Map(facts.flatMap((f) => f.addresses).map((a) => [addressKey(a), a])).values()];
+  const addresses = holders.length > 0 ? holders : named;
   if (addresses.length === 0)
     return rejected(name, 'No certificate with an email address matches the private key.');
   const internal = addresses.filter((address) => deps.models.people.domainOf(address) !== null);

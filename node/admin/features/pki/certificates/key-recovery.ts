@@ -19,7 +19,7 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import { writeArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
-import { certifiedKeys } from '#node/pki/ca/certified-keys.ts';
+import { certifiedKeys, keysOfAssigned } from '#node/pki/ca/certified-keys.ts';
 import { knownIssuerChain } from '#node/pki/keyring/issuer-chain.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
@@ -66,6 +66,8 @@ export async function recoverableKeys(deps: ServiceDeps, address: string): Promi
       const owners = models.certificates.get(fingerprint)?.facts.addresses ?? [];
       for (const item of owners.flatMap((owner) => smimeKeys(deps, owner)))
         if (item.certificates.some(({ facts }) => facts.sha256 === fingerprint)) await add(item, reach);
+      for (const { key, certificate } of keysOfAssigned(models, fingerprint, domain))
+        if (key.facts.usage !== 'sign') await add({ key, certificates: [certificate] }, reach);
       const key = id.startsWith('openpgp/') ? models.ownKeys.ofFingerprint(fingerprint) : null;
       if (key && isOpenPgpDecryptionKey(key)) await add({ key, certificates: [] }, reach);
     }

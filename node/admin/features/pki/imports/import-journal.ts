@@ -17,7 +17,12 @@ import type { JobEntry, UnfinishedImport } from './imports-types.ts';
 const JOURNALS_MAX = 10; // The most recent interrupted imports are kept.
 const RETENTION_MS = 30 * 86_400_000; // After this long, the import is considered abandoned.
 
-const headSchema = z.object({ fileName: z.string(), startedAtMs: z.number() });
+const headSchema = z.object({
+  fileName: z.string(),
+  startedAtMs: z.number(),
+  /** An import with other options starts again. */
+  options: z.string().optional(),
+});
 
 export interface InterruptedImport extends UnfinishedImport {
   /** SHA-256 of the file. */
@@ -26,7 +31,7 @@ export interface InterruptedImport extends UnfinishedImport {
 
 const entrySchema = z.object({
   file: z.string(),
-  what: z.enum(['certificate', 'authority', 'private-key', 'openpgp-key', 'unreadable']),
+  what: z.enum(['certificate', 'authority', 'private-key', 'openpgp-key', 'domain-key', 'unreadable']),
   name: z.string(),
   outcome: z.enum(['new', 'imported', 'already-known', 'refused']),
   note: z.string(),
@@ -47,7 +52,7 @@ export interface ImportJournal {
   /** SHA-256 of the file. */
   readonly file: string;
   /** The entries of the file at this index in the ZIP; null if it is still to be imported or was rejected. */
-  done(at: number): readonly JobEntry[] | null;
+  done(at: number, name: string): readonly JobEntry[] | null;
   add(at: number, entries: readonly JobEntry[]): void;
   /** Call when the import is complete. */
   remove(): void;
@@ -60,7 +65,9 @@ export function openJournal(
 ): ImportJournal {
   const file = createHash('sha256').update(bytes).digest('hex');
   const path = join(folder, `${file}.jsonl`);
-  const files = new Map(readJournal(path)?.files.map(({ at, entries }) => [at, entries]));
+  const before = readJournal(path);
+  const isSame = (before?.head.options ?? '') === (head.options ?? '');
+  const files = new Map(isSame ? before?.files.map(({ at, entries }) => [at, entries]) : []);
   const append = (line: object): void =>
     appendFileSync(path, `${JSON.stringify(line)}\n`, { mode: FILE_MODE });
   mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
@@ -71,10 +78,10 @@ export function openJournal(
   for (const old of namesIn(folder).slice(JOURNALS_MAX)) rmSync(join(folder, old), { force: true });
   return {
     file,
-    done(at) {
+    done(at, name) {
       const entries = files.get(at);
-      // Retry rejected files, since the password may be correct now.
-      return entries && !entries.some(({ outcome }) => outcome === 'refused') ? entries : null;
+      // Retry rejected files, since the password may be correct now. Opening a nested ZIP then shifts the indexes.
+      return entries?.every((entry) => entry.outcome !== 'refused' && entry.file === name) ? entries : null;
     },
     add: (at, entries) => append({ at, entries }),
     remove: () => rmSync(path, { force: true }),

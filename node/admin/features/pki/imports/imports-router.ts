@@ -1,10 +1,34 @@
 /** Procedures for bulk import: chunked upload, the job, its progress and its report. */
+import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
+import { AdminRefusal, needsConfirmation } from '#node/admin/server/api/admin-request.ts';
+import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { actorOf, change, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
+import { IMPORT_CONTENTS, type ImportContent } from './imports-types.ts';
 
 const PART_BASE64_MAX = 12 * 1024 * 1024; // A little over 8 MB of data; a request may have 15 MB.
 const id = z.uuid();
+
+/** The procedure that the caller must also be allowed to call. Whoever sets a PDF password knows it. */
+const ALSO_NEEDS: Readonly<Record<ImportContent, string>> = {
+  keys: 'imports.start',
+  'domain-keys': 'certificates.assign',
+  'trusted-cas': 'certificates.setTrust',
+  'pdf-passwords': 'pdf.show',
+};
+
+function requireAccess({ caller }: AdminContext, content: ImportContent): void {
+  const needed = ALSO_NEEDS[content];
+  if (!caller?.procedures.has(needed))
+    throw new TRPCError({
+      code: 'FORBIDDEN',
+      message: `this import also needs the permission for ${needed}`,
+    });
+  const { session } = caller;
+  if (content === 'pdf-passwords' && session?.confirmsDangerous && !session.isRecent)
+    throw needsConfirmation();
+}
 
 export const importsRouter = router({
   upload: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
@@ -18,16 +42,26 @@ export const importsRouter = router({
       z.strictObject({
         id,
         fileName: line(255),
+        content: z.enum(IMPORT_CONTENTS).default('keys'),
         password: z.string().max(1024).default(''),
+        zipPassword: z.string().max(1024).default(''),
+        /** For `domain-keys`: a table of file names and their domains. */
+        domainsBase64: z.base64().max(PART_BASE64_MAX).default(''),
         passwordsBase64: z.base64().max(PART_BASE64_MAX).default(''),
         /** Preview only: reports the file's contents with their fingerprints. */
         look: z.boolean().default(false),
         reason: optionalReason,
       }),
     )
-    .mutation(({ ctx, input: { passwordsBase64, reason, ...request } }) => {
+    .mutation(({ ctx, input: { passwordsBase64, domainsBase64, reason, ...request } }) => {
+      requireAccess(ctx, request.content);
+      if (domainsBase64 !== '' && request.content !== 'domain-keys')
+        throw new AdminRefusal('malformed', 'A domain list applies only to an import of domain keys.');
+      if (request.content !== 'keys' && !request.look && reason === '')
+        throw new AdminRefusal('malformed', 'Enter a reason for this import.');
+      const domains = Buffer.from(domainsBase64, 'base64');
       const passwords = Buffer.from(passwordsBase64, 'base64');
-      return ctx.services.imports.start({ ...request, passwords }, actorOf(ctx, reason));
+      return ctx.services.imports.start({ ...request, passwords, domains }, actorOf(ctx, reason));
     }),
 
   state: read({ access: 'certificates', scope: 'gateway', past: false, discloses: 'nothing' })

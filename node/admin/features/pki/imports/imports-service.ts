@@ -3,40 +3,21 @@
  *
  * After a restart, uploading the same file again resumes the import (import-journal.ts).
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { join } from 'node:path';
-import { importFile, previewFile } from '#node/admin/features/pki/certificates/certificate-import.ts';
+import {
+  type ImportPurpose,
+  importFile,
+  previewFile,
+} from '#node/admin/features/pki/certificates/certificate-import.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { readTable } from '#node/admin/server/api/read-table.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { type ImportJournal, interruptedImports, openJournal } from './import-journal.ts';
-import type { ImportJob, JobEntry, UnfinishedImport } from './imports-types.ts';
+import { awaitReadModels, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { domainTable, matchDomains, passwordTable } from './file-table.ts';
+import { interruptedImports, openJournal } from './import-journal.ts';
+import { pdfPasswordImporter } from './import-pdf-password.ts';
+import type { ImportContent, ImportJob, JobEntry, UnfinishedImport } from './imports-types.ts';
+import { pdfPasswordTable } from './pdf-password-table.ts';
 import { filesInZip, isZip, type ZipFile } from './zip-entries.ts';
-
-/** Recognises the password column's heading in a table of passwords by file name. */
-const PASSWORD_TITLE = /^(?:password|passphrase|passwor[dt]|kennwort|wachtwoord|pin)$/i;
-
-/** macOS stores names in decomposed Unicode form. */
-const pathOf = (text: string): string => text.trim().normalize('NFC').replaceAll('\\', '/').toLowerCase();
-
-/**
- * Returns a lookup of passwords by path or base name, ignoring case. The file is the first column unless the heading
- * says otherwise. Each password is returned both as written and trimmed, since some tables pad it.
- */
-export function passwordTable(bytes: Uint8Array): (file: string) => string[] {
-  const rows = bytes.length === 0 ? [] : readTable(bytes);
-  const isSwapped = PASSWORD_TITLE.test(rows[0]?.[0]?.trim() ?? '');
-  const byName = new Map<string, string>();
-  for (const row of rows) {
-    const [file = '', password] = isSwapped ? [row[1], row[0]] : row;
-    if (password !== undefined) byName.set(pathOf(file), password);
-  }
-  return (file) => {
-    const path = pathOf(file);
-    const found = byName.get(path) ?? byName.get(path.slice(path.lastIndexOf('/') + 1));
-    return found === undefined ? [] : [...new Set([found, found.trim()])];
-  };
-}
 
 /** RFC 4180, with a BOM so that spreadsheets read it as UTF-8. */
 function csvOf(entries: readonly JobEntry[]): Buffer {
@@ -77,7 +58,20 @@ interface Job {
   abandoned?: NodeJS.Timeout;
 }
 
-type StartRequest = { id: string; fileName: string; password: string; passwords: Uint8Array; look: boolean };
+interface StartRequest {
+  readonly id: string;
+  readonly fileName: string;
+  readonly content?: ImportContent;
+  /** Of the private keys, and of the ZIP file unless it has its own. */
+  readonly password: string;
+  readonly zipPassword?: string;
+  /** A table with a file name and its password on each line. */
+  readonly passwords: Uint8Array;
+  /** For domain keys, a table with a file name and its domain on each line. */
+  readonly domains?: Uint8Array;
+  /** Nothing is recorded. */
+  readonly look: boolean;
+}
 
 export type ImportsService = ReturnType<typeof importsService>;
 
@@ -95,6 +89,56 @@ export function importsService(deps: ServiceDeps) {
       'This import is no longer active. Upload the same file again to resume it.',
     );
   };
+
+  /** Reads the tables at once, so that the caller gets their errors, and returns the rest of the work. */
+  function keyImport(job: Job, bytes: Buffer, request: StartRequest, by: Actor): () => Promise<void> {
+    const { fileName, content = 'keys', password, zipPassword = '', look: isPreview } = request;
+    const { domains: domainList = new Uint8Array() } = request;
+    const [table, domains] = [passwordTable(request.passwords), domainTable(domainList)];
+    const zipPasswordsOf = (name: string, archive: string): string[] =>
+      [...new Set([zipPassword, ...table(archive || fileName), password, ...table(name)])].filter(Boolean);
+    const options = content === 'keys' ? '' : `${content} ${sha256(domainList)}`;
+    const files = () => (isZip(bytes) ? filesInZip(bytes, zipPasswordsOf) : [single(fileName, bytes)]);
+    return async () => {
+      const names: string[] = [];
+      if (domains.size > 0) for await (const { name } of files()) names.push(name);
+      const { byFile, problems } = matchDomains(domains, names);
+      const journal = isPreview
+        ? null
+        : openJournal(folder, bytes, { fileName, startedAtMs: by.atMs, options });
+      if (journal) running.add(journal.file);
+      try {
+        for await (const file of files()) {
+          const passwords = [...new Set([...table(file.name), password, zipPassword, ''])];
+          const purpose =
+            content === 'domain-keys'
+              ? { domains: byFile.get(file.name) ?? [] }
+              : { trustsRoots: content === 'trusted-cas' };
+          const before = journal?.done(job.files, file.name);
+          const entries = before ?? (await importOne(deps, file, passwords, purpose, by, isPreview));
+          if (before) job.filesBefore += 1;
+          else journal?.add(job.files, entries);
+          job.entries.push(...entries);
+          job.files += 1;
+        }
+        for (const { name, note } of problems) job.entries.push(refused(name, note));
+        journal?.remove();
+      } finally {
+        if (journal) running.delete(journal.file);
+      }
+    };
+  }
+
+  /** Keeps no journal: a repeated import finds the passwords to be known, and the file's digest could reveal them. */
+  function pdfPasswordImport(job: Job, bytes: Buffer, request: StartRequest, by: Actor): () => Promise<void> {
+    const rows = pdfPasswordTable(bytes);
+    return async () => {
+      const importRow = pdfPasswordImporter(deps, request.fileName, by, request.look);
+      for (const row of rows) job.entries.push(await importRow(row));
+      await awaitReadModels(deps);
+      job.files = 1;
+    };
+  }
 
   return {
     /** `offset` must equal the number of bytes received so far; 0 starts an upload. */
@@ -121,38 +165,26 @@ export function importsService(deps: ServiceDeps) {
       job.receivedBytes += bytes.length;
       return { receivedBytes: job.receivedBytes };
     },
-    /** `passwords` is a table with a file name and its password on each line. With `look`, nothing is recorded. */
-    async start({ id, fileName, password, passwords, look: isPreview }: StartRequest, by: Actor) {
-      const job = jobOf(id);
+    async start(request: StartRequest, by: Actor) {
+      const job = jobOf(request.id);
       if (job.owner !== by.actor)
         throw new AdminRefusal('conflict', 'This import belongs to another operator.');
       if (job.state !== 'receiving') return; // A repeated request.
-      const table = passwordTable(passwords);
-      const bytes = Buffer.concat(job.pieces);
+      const prepare = request.content === 'pdf-passwords' ? pdfPasswordImport : keyImport;
+      const run = prepare(job, Buffer.concat(job.pieces), request, by);
       job.pieces = [];
       clearTimeout(job.abandoned);
       job.state = 'running';
-      const passwordsOf = (name: string): string[] => [...new Set([...table(name), password, ''])];
       queue = queue.then(async () => {
-        let journal: ImportJournal | null = null;
         try {
-          journal = isPreview ? null : openJournal(folder, bytes, { fileName, startedAtMs: by.atMs });
-          if (journal) running.add(journal.file);
-          for await (const file of filesOf(fileName, bytes)) {
-            const before = journal?.done(job.files);
-            const entries = before ?? (await importOne(deps, file, passwordsOf(file.name), by, isPreview));
-            if (before) job.filesBefore += 1;
-            else journal?.add(job.files, entries);
-            job.entries.push(...entries);
-            job.files += 1;
-          }
-          journal?.remove();
+          await run();
         } catch (error) {
           deps.log.error({ error: (error as Error).message }, 'bulk import interrupted');
-          const note = "The import was interrupted. Check the gateway's log, then upload the file again.";
-          job.entries.push(refused(fileName, note));
+          const cause = toRefusal(error as Error);
+          const advice = cause instanceof AdminRefusal ? cause.message : "Check the gateway's log.";
+          const note = `The import was interrupted. ${advice} Upload the file again to continue.`;
+          job.entries.push(refused(request.fileName, note));
         }
-        if (journal) running.delete(journal.file);
         job.state = 'done';
       });
     },
@@ -183,10 +215,14 @@ function evictJobs(jobs: Map<string, Job>): void {
     throw new AdminRefusal('conflict', 'Other imports are running. Try again when they have finished.');
 }
 
-async function* filesOf(name: string, bytes: Buffer): AsyncGenerator<ZipFile> {
-  if (isZip(bytes)) yield* filesInZip(bytes);
-  else yield { name, bytes, problem: '' };
-}
+const sha256 = (bytes: Uint8Array): string => hash('sha256', bytes);
+
+const SEVEN_ZIP = Buffer.from('377abcaf271c', 'hex');
+
+const single = (name: string, bytes: Buffer): ZipFile =>
+  bytes.subarray(0, SEVEN_ZIP.length).equals(SEVEN_ZIP)
+    ? { name, bytes: null, problem: 'it is a 7z archive: extract it, or choose the ZIP format in 7-Zip' }
+    : { name, bytes, problem: '' };
 
 const refused = (file: string, note: string): JobEntry => ({
   file,
@@ -202,15 +238,16 @@ async function importOne(
   deps: ServiceDeps,
   { name, bytes, problem }: ZipFile,
   passwords: readonly string[],
+  purpose: ImportPurpose,
   by: Actor,
   isPreview: boolean,
 ): Promise<JobEntry[]> {
   if (bytes === null) return [refused(name, problem)];
-  const requestId = `${by.requestId}|${createHash('sha256').update(bytes).digest('hex')}`;
+  const requestId = `${by.requestId}|${sha256(bytes)}`;
   let why = '';
   for (const password of passwords) {
     try {
-      const file = { fileName: name, bytes, password };
+      const file = { fileName: name, bytes, password, ...purpose };
       const { entries } = await (isPreview
         ? previewFile(deps, file, by.atMs)
         : importFile(deps, file, { ...by, requestId }));

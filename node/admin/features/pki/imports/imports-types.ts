@@ -2,9 +2,17 @@
 
 import type { ImportEntry } from '#node/admin/features/pki/certificates/certificates-types.ts';
 
+/**
+ * `domain-keys` also assigns each certificate and key to its domain, and `trusted-cas` also trusts each root CA.
+ * `pdf-passwords` is a table of recipients and their passwords.
+ */
+export const IMPORT_CONTENTS = ['keys', 'domain-keys', 'trusted-cas', 'pdf-passwords'] as const;
+export type ImportContent = (typeof IMPORT_CONTENTS)[number];
+
 /** The result for one entry of one file. */
-export interface JobEntry extends Pick<ImportEntry, 'what' | 'name' | 'outcome' | 'note' | 'id' | 'about'> {
+export interface JobEntry extends Pick<ImportEntry, 'name' | 'outcome' | 'note' | 'id' | 'about'> {
   readonly file: string;
+  readonly what: ImportEntry['what'] | 'pdf-password';
 }
 
 export interface ImportJob {

@@ -1,10 +1,15 @@
 /**
- * Iterates over the files in a ZIP, including a nested one. Nothing is written to disk, so entry names cannot cause
+ * Iterates over the files in a ZIP, including nested and password-protected ones. Nothing is written to disk, so entry names cannot cause
  * path traversal.
  *
  * To guard against ZIP bombs, the limits apply to the uncompressed size, per file and in total.
  */
-import { type Entry, fromBufferPromise, getFileNameLowLevel } from 'yauzl';
+
+import { buffer } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import { crc32, inflateRaw } from 'node:zlib';
+import { type ZipFile as Archive, type Entry, fromBufferPromise, getFileNameLowLevel } from 'yauzl';
+import { type DecryptedEntry, decryptEntry, passwordEncodings } from './zip-cipher.ts';
 
 const FILE_BYTES_MAX = 10 * 1024 * 1024; // The same limit as for a single imported file.
 const ALL_BYTES_MAX = 256 * 1024 * 1024; // 50,000 PKCS#12 files.
@@ -30,15 +35,21 @@ export const isZip = (bytes: Uint8Array): boolean =>
 /** Folders, and metadata files added by Windows and macOS. */
 const IGNORED_ENTRY = /\/$|(?:^|\/)(?:__MACOSX\/|\._|\.DS_Store$|Thumbs\.db$|desktop\.ini$)/i;
 
-export function filesInZip(zip: Uint8Array): AsyncGenerator<ZipFile> {
-  return filesOf(zip, '', 1, { files: 0, bytes: 0 });
+/** The passwords to try on an entry. `archive` is the name of the nested ZIP that contains it; otherwise empty. */
+type PasswordsOf = (name: string, archive: string) => readonly string[];
+
+export function filesInZip(zip: Uint8Array, passwordsOf: PasswordsOf = () => []): AsyncGenerator<ZipFile> {
+  return filesOf(zip, '', 1, { files: 0, bytes: 0 }, passwordsOf);
 }
+
+const isSpent = ({ files, bytes }: Budget): boolean => files > FILES_MAX || bytes > ALL_BYTES_MAX;
 
 async function* filesOf(
   zip: Uint8Array,
   folder: string,
   depth: number,
   budget: Budget,
+  passwordsOf: PasswordsOf,
 ): AsyncGenerator<ZipFile> {
   const refused = (name: string, problem: string): ZipFile => ({ name, bytes: null, problem });
   try {
@@ -51,44 +62,60 @@ async function* filesOf(
       if (IGNORED_ENTRY.test(own)) continue;
       const name = folder + own;
       budget.files += 1;
-      if (budget.files > FILES_MAX) {
-        yield refused(name, `more than ${FILES_MAX} files: import them in several parts`);
+      const read = await contentOf(archive, entry, passwordsOf(name, folder.slice(0, -1)), budget);
+      if (isSpent(budget)) {
+        yield refused(name, `more than ${FILES_MAX} files or 256 MB unpacked: import them in several parts`);
         return;
       }
-      if (entry.isEncrypted()) {
-        yield refused(name, 'it is password-protected in the ZIP file: extract it first');
-        continue;
-      }
-      const read = await archive.openReadStreamPromise(entry).then(
-        (stream) => contentOf(stream, budget),
-        (error: Error) => error.message,
-      );
       if (typeof read === 'string') yield refused(name, read);
-      else if (isZip(read) && depth < DEPTH_MAX) yield* filesOf(read, `${name}/`, depth + 1, budget);
+      else if (isZip(read) && depth < DEPTH_MAX)
+        yield* filesOf(read, `${name}/`, depth + 1, budget, passwordsOf);
       else yield { name, bytes: read, problem: '' };
-      if (budget.bytes > ALL_BYTES_MAX) return;
+      if (isSpent(budget)) return;
     }
   } catch (error) {
     yield refused(folder === '' ? 'ZIP' : folder.slice(0, -1), `damaged: ${(error as Error).message}`);
   }
 }
 
+const [STORED, DEFLATED] = [0, 8];
+const UNSUPPORTED = 'its compression method is not supported: create the ZIP file again with Deflate';
+
 /** Returns the content, or an error text. */
-async function contentOf(stream: AsyncIterable<Buffer>, budget: Budget): Promise<Buffer | string> {
-  const chunks: Buffer[] = [];
-  let length = 0;
-  try {
-    for await (const chunk of stream) {
-      length += chunk.length;
-      budget.bytes += chunk.length;
-      if (length > FILE_BYTES_MAX) return 'larger than 10 MB, which is too large for a key file';
-      if (budget.bytes > ALL_BYTES_MAX) return 'more than 256 MB unpacked: import it in several parts';
-      chunks.push(chunk);
-    }
-    return Buffer.concat(chunks);
-  } catch (error) {
-    return `damaged: ${(error as Error).message}`;
+async function contentOf(
+  archive: Archive,
+  entry: Entry,
+  passwords: readonly string[],
+  budget: Budget,
+): Promise<Buffer | string> {
+  // Unpacking stops at the declared size, so an entry gains nothing by understating it.
+  const size = Math.max(entry.uncompressedSize, entry.compressedSize);
+  if (size > FILE_BYTES_MAX) return 'larger than 10 MB, which is too large for a key file';
+  budget.bytes += size;
+  const raw = await archive
+    .openReadStreamPromise(entry, { decodeFileData: false })
+    .then(buffer)
+    .catch((error: Error) => `damaged: ${error.message}`);
+  if (typeof raw === 'string') return raw;
+  if (!entry.isEncrypted())
+    return (await unpack({ ...entry, bytes: raw }, entry)) ?? 'damaged: its checksum does not match';
+  if (passwords.length === 0) return 'the ZIP file is password-protected: enter its password';
+  for (const password of passwords.flatMap(passwordEncodings)) {
+    const decrypted = await decryptEntry(entry, raw, password);
+    const content = decrypted && (await unpack(decrypted, entry));
+    if (content !== null) return content;
   }
+  return 'the password of the ZIP file is incorrect, or the file is damaged';
+}
+
+/** Returns null if the result is not what the entry declares. */
+async function unpack(packed: DecryptedEntry, { uncompressedSize }: Entry): Promise<Buffer | string | null> {
+  const { bytes, compressionMethod: method } = packed;
+  if (method !== STORED && method !== DEFLATED) return UNSUPPORTED;
+  const limit = { maxOutputLength: uncompressedSize + 1 };
+  const content = method === STORED ? bytes : await promisify(inflateRaw)(bytes, limit).catch(() => null);
+  if (content?.length !== uncompressedSize) return null;
+  return packed.crc32 === null || packed.crc32 === crc32(content) ? content : null;
 }
 
 /** Programs that write UTF-8 names often omit the flag. Other names use the DOS code page, as the format specifies. */

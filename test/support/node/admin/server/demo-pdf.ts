@@ -44,7 +44,7 @@ export function demoPdf(nowMs: number, done: (name: string, by: Actor) => void):
     statistics: async () => ({
       pairs: 1,
       byState: { 'in-force': 1, expired: 0, none: 0, invited: 0 },
-      byOrigin: { made: 1, stated: 0, chosen: 0 },
+      byOrigin: { made: 1, stated: 0, chosen: 0, imported: 0 },
       lockedAccounts: 1,
       openInvitations: 0,
       perDay: [{ dayMs: nowMs - DAY, passwords: 1 }],

@@ -1,7 +1,7 @@
 /** A user-maintained table that maps files to their passwords. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { passwordTable } from '#node/admin/features/pki/imports/imports-service.ts';
+import { passwordTable } from '#node/admin/features/pki/imports/file-table.ts';
 
 const asked = (text: string, file: string): string[] => passwordTable(Buffer.from(text))(file);
 

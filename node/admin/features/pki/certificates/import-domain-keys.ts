@@ -1,0 +1,135 @@
+/**
+ * Assigns the certificates and keys in an imported file to domains: a private key to our mail domains, to decrypt for all
+ * their addresses, and a public one to a partner's, to encrypt to all of them.
+ */
+
+import { domainKeysAddress, domainOfKeys } from '#domain/users/domain-keys.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { allowsMailUsage, domainsNamed, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { metaForStep } from '#node/storage/ledger/execute.ts';
+import type { ImportEntry } from './certificates-types.ts';
+import { assignKey } from './key-assignments.ts';
+import { fingerprintIn } from './known-certificates.ts';
+
+export interface DomainKey {
+  /** Describes the certificate or the public key. */
+  readonly entry: ImportEntry;
+  /** Identifies the key pair: the digest of a certificate's public key, or an OpenPGP fingerprint. */
+  readonly keyPair: string;
+  /** The file contains its private key. */
+  readonly isOwn: boolean;
+  readonly domains: readonly string[];
+  /** Why a partner's key is of no use for a domain; otherwise empty. */
+  readonly problem: string;
+}
+
+/**
+ * `listed` are the domains that the operator gave for the file. Without any, a key gets the domains that it names. An
+ * ordinary address does not count, or one user's key could receive the mail of everyone at the same provider.
+ */
+export function smimeDomainKey(
+  entry: ImportEntry,
+  certificate: X509Certificate,
+  isOwn: boolean,
+  listed: readonly string[],
+): DomainKey {
+  const isUsable = allowsMailUsage(certificate, 'encrypt') || allowsMailUsage(certificate, 'sign');
+  const unusable = isUsable ? '' : 'It is not intended for email.';
+  const problem = isCa(certificate)
+    ? 'It is a CA certificate, so it cannot be used for encryption.'
+    : unusable;
+  return {
+    entry,
+    keyPair: certificate.publicKeySha256,
+    isOwn,
+    domains: listed.length > 0 ? listed : domainsNamed(certificate),
+    problem,
+  };
+}
+
+export function openPgpDomainKey(entry: ImportEntry, isOwn: boolean, listed: readonly string[]): DomainKey {
+  const named = (entry.about?.addresses ?? []).flatMap((address) => domainOfKeys(address) ?? []);
+  const problem = entry.revoked ? 'Its owner revoked it.' : '';
+  return {
+    entry,
+    keyPair: fingerprintIn(entry.id ?? ''),
+    isOwn,
+    domains: listed.length > 0 ? listed : [...new Set(named)],
+    problem,
+  };
+}
+
+const isOurDomain = ({ models }: ServiceDeps, domain: string): boolean =>
+  models.people.domainOf(domainKeysAddress(domain)) !== null;
+
+/** The addresses under which a private key is recorded, whichever addresses it contains. */
+export function holdersOf(deps: ServiceDeps, keys: readonly DomainKey[], keyPair: string): string[] {
+  const domains = new Set(keys.flatMap((key) => (key.keyPair === keyPair ? key.domains : [])));
+  return [...domains].filter((domain) => isOurDomain(deps, domain)).map(domainKeysAddress);
+}
+
+const NO_DOMAIN = 'It names no domain, so it is not assigned to one. Add its file to the domain list.';
+
+/** Returns one entry for each key and domain. `imported` are the other entries of the same file. */
+export async function assignDomainKeys(
+  deps: ServiceDeps,
+  keys: readonly DomainKey[],
+  imported: readonly ImportEntry[],
+  by: Actor,
+  isPreview: boolean,
+): Promise<ImportEntry[]> {
+  const entries: ImportEntry[] = [];
+  const hasFailed = imported.some(({ what, outcome }) => what === 'private-key' && outcome === 'refused');
+  for (const key of keys) {
+    const base = { ...key.entry, what: 'domain-key' } as const;
+    if (key.domains.length === 0) entries.push({ ...base, outcome: 'refused', note: NO_DOMAIN });
+    for (const domain of key.domains) {
+      const problem =
+        problemOf(deps, key, domain, by.atMs) || (hasFailed ? 'A private key was rejected.' : '');
+      const result = problem
+        ? ({ outcome: 'refused', note: problem } as const)
+        : await assign(deps, key, domain, by, isPreview);
+      entries.push({ ...base, name: domain, ...result });
+    }
+  }
+  return entries;
+}
+
+function problemOf(deps: ServiceDeps, key: DomainKey, domain: string, atMs: number): string {
+  if (key.isOwn)
+    return isOurDomain(deps, domain) ? '' : 'This is not one of your mail domains. Add it first.';
+  if (isOurDomain(deps, domain))
+    return 'This is one of your mail domains, so it needs the file that contains the private key.';
+  if (key.problem !== '') return key.problem;
+  if ((key.entry.about?.notAfterMs ?? Infinity) <= atMs)
+    return 'It has expired. Ask the partner for a new one.';
+  const fingerprint = fingerprintIn(key.entry.id ?? '');
+  const certificate = deps.models.certificates.get(fingerprint);
+  const states = [certificate?.status, certificate?.trust, deps.models.partnerKeys.get(fingerprint)?.status];
+  return states.includes('revoked') || states.includes('distrusted') ? 'It is revoked or distrusted.' : '';
+}
+
+async function assign(
+  deps: ServiceDeps,
+  { entry, isOwn }: DomainKey,
+  domain: string,
+  by: Actor,
+  isPreview: boolean,
+): Promise<Pick<ImportEntry, 'outcome' | 'note'>> {
+  const id = entry.id ?? '';
+  const note = isOwn
+    ? 'It decrypts mail for every address in this domain.'
+    : "It is this partner's domain key.";
+  if (deps.models.reach.of(domain).keys.some(({ key }) => key === id))
+    return { outcome: 'already-known', note };
+  if (isPreview) return { outcome: 'new', note };
+  try {
+    await assignKey(deps, { id, to: domain, type: 'AssignKey' }, metaForStep(by, `assign|${id}|${domain}`));
+    return { outcome: 'imported', note };
+  } catch (error) {
+    if (!(error instanceof AdminRefusal)) throw error;
+    return { outcome: 'refused', note: error.message };
+  }
+}

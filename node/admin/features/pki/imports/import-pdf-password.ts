@@ -1,0 +1,85 @@
+/** Imports a PDF password that a recipient knows from another gateway. It never replaces one, and nobody is notified. */
+import { validateChosenPassword } from '#domain/partners/pdf/password-form.ts';
+import { anySenderOf, currentPassword, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { importPassword, type PairName, readPair } from '#node/partners/pdf-passwords/pair-passwords.ts';
+import { metaForStep } from '#node/storage/ledger/execute.ts';
+import type { JobEntry } from './imports-types.ts';
+import type { PasswordRow } from './pdf-password-table.ts';
+
+type Result = Pick<JobEntry, 'outcome' | 'note'>;
+
+const refused = (note: string): Result => ({ outcome: 'refused', note });
+const KEPT = 'The recipient already has a password, which is kept. To replace it, reset it and import again.';
+
+/** Returns the function that imports one row. */
+export function pdfPasswordImporter(deps: ServiceDeps, fileName: string, by: Actor, isPreview: boolean) {
+  const { pdf, people } = deps.models;
+  const organisations = new Set([
+    FIRST_ORGANISATION,
+    ...[...people.domains()].map((item) => item.organisation),
+  ]);
+  const pairsByRecipient = Map.groupBy(pdf.pairs(), ({ recipient }) => recipient);
+
+  function problemOf({ problem, sender, recipient, organisation, password }: PasswordRow): string {
+    if (problem !== '') return problem;
+    if (sender !== '' && people.domainOf(sender) === null)
+      return 'The sender is not in any of your mail domains.';
+    if (sender !== '' && pdf.policy.passwordPer === 'recipient')
+      return 'The PDF policy has one password per recipient, so the sender must be empty.';
+    if (organisation !== '' && !organisations.has(organisation))
+      return 'The organisation does not exist or has no mail domain.';
+    const rules = { charactersMin: 1, encryption: pdf.policy.encryption };
+    const found = validateChosenPassword(password, rules, [recipient]);
+    if (found === 'too-long') return 'The password is too long for a PDF.';
+    return found === 'odd-character' || found === 'too-short'
+      ? 'The password contains a character that PDF encryption does not support.'
+      : '';
+  }
+
+  function noteOn({ sender, recipient, password }: PasswordRow, pair: PairName): string {
+    const { chosenCharactersMin: charactersMin, encryption, passwordPer } = pdf.policy;
+    const isWeak = validateChosenPassword(password, { charactersMin, encryption }, [recipient]) !== null;
+    const others = (sender === '' && passwordPer === 'pair' ? (pairsByRecipient.get(recipient) ?? []) : [])
+      .map((item) => item.sender)
+      .filter(
+        (item) => people.domainOf(item) && anySenderOf(people.organisationOf(item) ?? '') === pair.sender,
+      );
+    const notes = [
+      isWeak && 'The password is weaker than the PDF policy allows for new ones.',
+      others.length > 0 && `These senders keep their own password for this recipient: ${others.join(', ')}.`,
+    ];
+    return notes.filter((note) => note !== false).join(' ');
+  }
+
+  async function importRow(row: PasswordRow): Promise<Result> {
+    const problem = problemOf(row);
+    if (problem !== '') return refused(problem);
+    const { recipient, password } = row;
+    const pair = { sender: row.sender || anySenderOf(row.organisation || FIRST_ORGANISATION), recipient };
+    const state = await readPair(deps.ledger, pair);
+    const current = currentPassword(state, by.atMs);
+    // Only imported passwords are compared, so that a preview cannot be used to guess any other.
+    for (const { version } of state.passwords.filter(({ origin }) => origin === 'imported')) {
+      const stream = pdfPairStream(pair.sender, recipient);
+      if (!(await deps.keys.checkPdfPassword({ stream, version, password }))) continue;
+      if (version === current?.version) return { outcome: 'already-known', note: '' };
+      return refused('This password was imported before, and has since been reset, changed or has expired.');
+    }
+    if (current) return refused(KEPT);
+    const note = noteOn(row, pair);
+    if (isPreview) return { outcome: 'new', note };
+    const isSet = await importPassword(deps, pdf.policy, pair, password, metaForStep(by, `pdf|${row.line}`));
+    return isSet ? { outcome: 'imported', note } : refused(KEPT);
+  }
+
+  return async (row: PasswordRow): Promise<JobEntry> => ({
+    file: `${fileName}:${row.line}`,
+    what: 'pdf-password',
+    name: row.recipient === '' ? `line ${row.line}` : [row.sender, row.recipient].filter(Boolean).join(' → '),
+    ...(await importRow(row)),
+    id: null,
+  });
+}

@@ -1,0 +1,111 @@
+/** Reads a table of PDF passwords. No error repeats a cell, since any cell may hold a password. */
+import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { rowsOf, type TableRow, textOf } from '#node/admin/server/api/read-table.ts';
+import { PASSWORD_TITLE } from './file-table.ts';
+
+export interface PasswordRow {
+  readonly line: number;
+  /** Empty if it is not an address. */
+  readonly recipient: string;
+  /** Empty for all senders. */
+  readonly sender: string;
+  /** Empty for the first organisation. */
+  readonly organisation: string;
+  readonly password: string;
+  /** Why the row cannot be used; otherwise empty. */
+  readonly problem: string;
+}
+
+const TITLES = {
+  recipient:
+    /^(?:recipient|empfänger|ontvanger|(?:e[ _-]?)?mail|(?:(?:e[ _-]?)?mail[ _-]?)?(?:address|adresse|adres))$/i,
+  password: PASSWORD_TITLE,
+  sender: /^(?:sender|absender|afzender)$/i,
+  organisation: /^organi[sz]ati(?:on|e)$/i,
+};
+type Columns = Record<keyof typeof TITLES, number>;
+
+const NO_HEADING =
+  'The table needs a heading with one column "recipient" and one column "password", or exactly these two columns.';
+
+const TABLE_BYTES_MAX = 10 * 1024 * 1024; // 200,000 recipients.
+
+export function pdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
+  if (bytes.length > TABLE_BYTES_MAX)
+    throw new AdminRefusal('malformed', 'The table is larger than 10 MB: import it in several parts.');
+  const all = rowsOf(textOf(bytes)).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
+  const start = all.findIndex((row) => columnsOf(row) !== null);
+  const heading = all[start];
+  // A title may precede the heading, but no data.
+  const skipsData = all
+    .slice(0, Math.max(start, 0))
+    .some(({ cells }) => cells.some((cell) => addressIn(cell)));
+  if (skipsData || (!heading && all.some(({ cells }) => cells.slice(2).join('') !== '')))
+    throw new AdminRefusal('malformed', NO_HEADING);
+  const columns = (heading && columnsOf(heading)) ?? {
+    recipient: 0,
+    password: 1,
+    sender: -1,
+    organisation: -1,
+  };
+  const rows = all.slice(start + 1).map((row) => readRow(row, columns, heading?.cells.length ?? 2));
+  if (rows.length === 0) throw new AdminRefusal('malformed', 'The table contains no passwords.');
+  const pairOf = (row: PasswordRow): string => `${row.sender || row.organisation} ${row.recipient}`;
+  const byPair = Map.groupBy(rows, pairOf);
+  return rows.map((row) => {
+    if (row.problem !== '') return row;
+    const other = byPair.get(pairOf(row))?.find(({ password }) => password !== row.password);
+    if (!other) return row;
+    return { ...row, problem: `Line ${other.line} has a different password for this recipient.` };
+  });
+}
+
+function columnsOf({ cells }: TableRow): Columns | null {
+  const find = (title: RegExp): number[] =>
+    cells.flatMap((cell, index) => (title.test(cell.trim().normalize('NFC')) ? [index] : []));
+  const [recipient, password] = [find(TITLES.recipient), find(TITLES.password)];
+  if (recipient.length === 0 || password.length === 0) return null;
+  if (recipient.length + password.length > 2) throw new AdminRefusal('malformed', NO_HEADING);
+  const [sender = -1, organisation = -1] = [find(TITLES.sender)[0], find(TITLES.organisation)[0]];
+  return { recipient: recipient[0]!, password: password[0]!, sender, organisation };
+}
+
+function addressIn(cell: string): string {
+  const parsed = parseMailbox(/<([^<>]+)>\s*$/.exec(cell)?.[1] ?? cell.trim());
+  return parsed.ok ? addressKey(parsed.address.text) : '';
+}
+
+function readRow({ line, cells }: TableRow, columns: Columns, width: number): PasswordRow {
+  const cell = (name: keyof Columns): string => cells[columns[name]] ?? '';
+  const row = {
+    line,
+    recipient: addressIn(cell('recipient')),
+    sender: addressIn(cell('sender')),
+    organisation: cell('organisation').trim(),
+    password: cell('password'),
+  };
+  if (row.recipient === '') return { ...row, problem: 'The recipient is not an email address.' };
+  if (row.sender === '' && !/^\*?$/.test(cell('sender').trim()))
+    return { ...row, problem: 'The sender is not an email address.' };
+  if (cells.slice(width).join('') !== '')
+    return {
+      ...row,
+      problem: 'It has too many columns. Put a password that contains the separator in quotes.',
+    };
+  return { ...row, problem: DAMAGE.find(([pattern]) => pattern.test(row.password))?.[1] ?? '' };
+}
+
+/** A recipient could not open a PDF with any of these. */
+const DAMAGE: readonly (readonly [RegExp, string])[] = [
+  [/^\s*$/, 'The password is empty.'],
+  [/^\s|\s$/, 'The password begins or ends with a space.'],
+  [
+    /^\d(?:[.,]\d+)?E\+\d+$|^#(?:NAME\?|NAAM\?|VALUE!|WERT!|WAARDE!|REF!|N\/A|NV)$|^=".*"$/,
+    'A spreadsheet has read the password as a number or formula. Format the column as text and enter it again.',
+  ],
+  [
+    /^\$(?:[156y]|2[abxy]?|argon2\w*|pbkdf2[\w-]*|scrypt)\$.{20}|^\{(?:S?SHA\d*|S?MD5|CRYPT)\}/i,
+    'This is the hash of a password, which cannot be used to encrypt a PDF.',
+  ],
+];

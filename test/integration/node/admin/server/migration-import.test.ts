@@ -1,0 +1,141 @@
+/** What a bulk import of domain keys, trusted CAs and PDF passwords must refuse. With a real log and real keys. */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { after, before, it } from 'node:test';
+import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { zipOf } from '#node/admin/features/pki/certificates/zip-file.ts';
+import { importsRouter } from '#node/admin/features/pki/imports/imports-router.ts';
+import { importsService } from '#node/admin/features/pki/imports/imports-service.ts';
+import type { ImportContent } from '#node/admin/features/pki/imports/imports-types.ts';
+import { listProcedures } from '#node/admin/server/api/access-rules.ts';
+import { ensurePassword } from '#node/partners/pdf-passwords/pair-passwords.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { DAY, make, type Shape } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+
+let stage: RealParts;
+before(async () => {
+  stage = await realParts();
+});
+after(() => stage?.stop());
+
+const current = (shape: Shape) =>
+  make({ notBefore: Date.now() - 9 * DAY, notAfter: Date.now() + 90 * DAY, ...shape });
+const zip = (files: Record<string, ReturnType<typeof make>>): Promise<Buffer> =>
+  zipOf(Object.entries(files).map(([name, { certificate }]) => ({ name, bytes: certificate.der })));
+
+async function run(content: ImportContent, bytes: Buffer, look = false, domains = '') {
+  const imports = importsService(stage.parts);
+  const [id, by] = [randomUUID(), stage.by('anna')];
+  await imports.upload({ id, offset: 0, bytes }, by);
+  const tables = { passwords: Buffer.alloc(0), domains: Buffer.from(domains) };
+  await imports.start({ id, fileName: 'file', content, password: '', look, ...tables }, by);
+  const state = () => imports.state({ id, from: 0 });
+  await until(
+    async () => (await state()).state === 'done',
+    60_000,
+    () => 'the job does not end',
+  );
+  return (await state()).entries;
+}
+
+it('trusts only current roots that are not distrusted, and only when asked', async () => {
+  const ca = (name: string, shape: Shape = {}) =>
+    current({ name, ca: true, usage: ['keyCertSign'], ...shape });
+  const root = ca('Root');
+  const files = {
+    root,
+    intermediate: ca('Intermediate', { issuer: root }),
+    expired: ca('Expired', { notAfter: Date.now() - DAY }),
+    distrusted: ca('Distrusted'),
+  };
+  const bytes = await zip(files);
+  const anchors = (): string[] =>
+    Object.entries(files).flatMap(([name, { certificate }]) =>
+      stage.parts.models.authorities.anchor(certificate.sha256) ? [name] : [],
+    );
+  await run('keys', bytes);
+  const id = `smime/${files.distrusted.certificate.sha256}`;
+  await certificatesService(stage.parts).setTrust({ id, trust: 'distrusted' }, stage.by('anna'));
+  const outcomes = async (look: boolean) =>
+    (await run('trusted-cas', bytes, look)).map(({ outcome }) => outcome);
+  assert.deepEqual(await outcomes(true), ['new', 'already-known', 'refused', 'refused']);
+  assert.deepEqual(anchors(), []);
+  assert.deepEqual(await outcomes(false), ['imported', 'already-known', 'refused', 'refused']);
+  assert.deepEqual(anchors(), ['root']);
+  assert.equal((await outcomes(false))[0], 'already-known');
+});
+
+it('assigns a certificate to a domain only if it names it or is listed, and can be used', async () => {
+  const bytes = await zip({
+    named: current({ mail: ['domain-confidentiality-authority@named.example'] }),
+    personal: current({ mail: ['bob@provider.example'] }),
+    ours: current({ mail: ['gateway@example.org'] }),
+    expired: current({ notAfter: Date.now() - DAY }),
+    authority: current({ ca: true, usage: ['keyCertSign'] }),
+  });
+  const list = 'ours,example.org\nexpired,expired.example\nauthority,ca.example\ntypo,typo.example';
+  for (const look of [true, false]) {
+    const entries = await run('domain-keys', bytes, look, list);
+    const refused = entries.filter(({ outcome }) => outcome === 'refused').map(({ file }) => file);
+    assert.deepEqual(refused, ['personal', 'ours', 'expired', 'authority', 'typo']);
+    const assigned = [...stage.parts.models.reach.all()].map(({ target }) => target);
+    assert.deepEqual(assigned, look ? [] : ['named.example']);
+  }
+});
+
+it('never replaces a PDF password, and does not restore one that was reset', async () => {
+  const { parts } = stage;
+  const { pdf } = parts.models;
+  const recipient = 'pat@patient.example';
+  const result = async (row: string, look = false): Promise<string> => {
+    const [entry] = await run(
+      'pdf-passwords',
+      Buffer.from(`recipient,password,sender\n${recipient},${row}`),
+      look,
+    );
+    return `${entry?.outcome}: ${entry?.note}`;
+  };
+  await ensurePassword(
+    parts,
+    pdf.policy,
+    { sender: 'alice@example.org', recipient },
+    'spool',
+    stage.by('cli'),
+  );
+  assert.match(await result('old one,alice@example.org'), /^refused: .*is kept/);
+  assert.match(await result('old one,eve@elsewhere.example'), /^refused: .*mail domains/);
+  assert.match(await result('old one', true), /^new: .*weaker.*keep their own.*alice@example.org/);
+  assert.equal(pdf.pair('*', recipient).version, 0);
+  assert.match(await result('old one'), /^imported/);
+  assert.equal(pdf.senderOfPair('carol@example.org', recipient, null), '*');
+  assert.equal(pdf.senderOfPair('alice@example.org', recipient, null), 'alice@example.org');
+  assert.equal(pdf.senderOfPair('dan@tenant.example', recipient, 'tenant'), 'dan@tenant.example');
+  assert.match(await result('old one'), /^already-known/);
+  assert.match(await result('another one'), /^refused: .*is kept/);
+  await pdfService(parts).reset({ sender: '*', recipient }, stage.by('anna'));
+  assert.match(await result('old one'), /^refused: .*since been reset/);
+  assert.match(await result('another one'), /^imported/);
+  const shown = await pdfService(parts).show({ sender: '*', recipient, number: 3 }, stage.by('anna'));
+  assert.equal(shown.password, 'another one');
+});
+
+it('needs the permission for what the import does, and a reason', async () => {
+  const start = listProcedures(importsRouter).find(({ name }) => name === 'start')!;
+  const call = (content: ImportContent, reason: string, ...allowed: string[]) => {
+    const caller = { actor: 'operator/anna', procedures: new Set(['start', 'imports.start', ...allowed]) };
+    const context = { caller, log: stage.parts.log, services: { imports: { start: async () => 'started' } } };
+    return start.call(context, { id: randomUUID(), fileName: 'file', content, reason });
+  };
+  const needs = {
+    'domain-keys': 'certificates.assign',
+    'trusted-cas': 'certificates.setTrust',
+    'pdf-passwords': 'pdf.show',
+  };
+  for (const [content, procedure] of Object.entries(needs) as [ImportContent, string][]) {
+    await assert.rejects(call(content, 'migration'), { code: 'FORBIDDEN' });
+    await assert.rejects(call(content, '', procedure), /Enter a reason/);
+    assert.equal(await call(content, 'migration', procedure), 'started');
+  }
+});
