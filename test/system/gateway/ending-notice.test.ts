@@ -17,9 +17,11 @@ import { serverFiles } from '../../support/node/admin/server/server-files.ts';
 
 const OFFICER = 'officer@example.org';
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-ending-'));
+const tlsFiles = serverFiles();
 let gateway: Gateway | undefined;
 after(async () => {
   await gateway?.remove();
+  tlsFiles.remove();
   rmSync(folder, { recursive: true });
 });
 
@@ -36,10 +38,8 @@ function certificateOf(address: string): { readonly p12: Buffer; readonly pem: B
   return { p12, pem: run(['x509', '-in', 'own.pem']) };
 }
 
-it('notifies the postmaster once', async (test) => {
-  const files = serverFiles();
-  test.after(files.remove);
-  const [tlsKey, tlsCertificate] = [files.path('server.key'), files.path('ending.pem')];
+it('notifies the postmaster once', async () => {
+  const [tlsKey, tlsCertificate] = [tlsFiles.path('server.key'), tlsFiles.path('ending.pem')];
   gateway = await runGateway({ receive: { postmaster: OFFICER, tlsCertificate, tlsKey } });
   await gateway.stop(); // On the very first start, the queue may not exist yet.
   await gateway.start();

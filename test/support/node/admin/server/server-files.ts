@@ -32,7 +32,15 @@ export function serverFiles(): ServerFiles {
     );
   issue('server', 'middle', 90, 'serverAuth', 'DNS:gateway.example.org');
   // Only `openssl ca` can backdate a certificate.
-  const config = ['[ca]', 'database=index', 'new_certs_dir=.', 'policy=any', 'copy_extensions=copy', '[any]'];
+  const config = [
+    '[ca]',
+    'database=index',
+    'serial=serial',
+    'new_certs_dir=.',
+    'policy=any',
+    'copy_extensions=copy',
+    '[any]',
+  ];
   writeFileSync(join(cwd, 'ca.cnf'), [...config, 'commonName=supplied'].join('\n'));
   writeFileSync(join(cwd, 'index'), '');
   openssl(
