@@ -7,7 +7,11 @@ import {
   isOpen,
 } from '#domain/admin/approvals/approval.ts';
 import type { ChosenAct, GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
-import { APPROVAL_POLICY_STREAM, approvalPolicyDecider } from '#domain/admin/approvals/approval-policy.ts';
+import {
+  ALWAYS_APPROVED_ACTIONS,
+  APPROVAL_POLICY_STREAM,
+  approvalPolicyDecider,
+} from '#domain/admin/approvals/approval-policy.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
@@ -59,7 +63,8 @@ export class ApprovalsProjection implements Projection<SavedApprovals> {
 
   /** Lifting a requirement needs approval whenever any action does. */
   isDemandedFor(act: GuardedAct): boolean {
-    return act === 'end-consent' ? this.demandedFor.length > 0 : this.demandedFor.includes(act);
+    if (act === 'end-consent') return this.demandedFor.length > 0;
+    return [...this.demandedFor, ...ALWAYS_APPROVED_ACTIONS].includes(act);
   }
 
   /** The requests that can still be approved or used. */

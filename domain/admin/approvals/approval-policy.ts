@@ -23,8 +23,15 @@ export const APPROVABLE_ACTIONS = [
 ] as const;
 export type ChosenAct = (typeof APPROVABLE_ACTIONS)[number];
 
+/** The actions that need approval whatever the policy says. */
+export const ALWAYS_APPROVED_ACTIONS = [
+  /** Decrypt archived mail for e-discovery. */
+  'decrypt-archive',
+] as const;
+export type ApprovableAct = ChosenAct | (typeof ALWAYS_APPROVED_ACTIONS)[number];
+
 /** Lifting a requirement needs approval whenever any action does. Otherwise one operator could bypass them all. */
-export type GuardedAct = ChosenAct | 'end-consent';
+export type GuardedAct = ApprovableAct | 'end-consent';
 
 interface Request {
   /** May be an action from a newer version, which nobody can approve on this gateway. */

@@ -49,6 +49,11 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
       example: 'quarantine list --older-than 2d',
       load: () => import('./commands/queue.ts'),
     },
+    decrypt: {
+      summary: 'Decrypt mail for e-discovery',
+      example: 'decrypt alice.mbox --custodians alice@example.org --out case-17 --reason "case 17"',
+      load: () => import('./commands/decrypt.ts'),
+    },
   },
   'Mail flow': {
     domains: {

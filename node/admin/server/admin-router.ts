@@ -15,6 +15,7 @@ import { connectionRulesRouter } from '#node/admin/features/mail/connection-rule
 import { mailboxRouter } from '#node/admin/features/mail/demo/mailbox-router.ts';
 import { devicesRouter } from '#node/admin/features/mail/devices/devices-router.ts';
 import { dkimRouter } from '#node/admin/features/mail/dkim/dkim-router.ts';
+import { ediscoveryRouter } from '#node/admin/features/mail/ediscovery/ediscovery-router.ts';
 import { messagesRouter } from '#node/admin/features/mail/messages/messages-router.ts';
 import { queueRouter } from '#node/admin/features/mail/queue/queue-router.ts';
 import { tlsOutRouter } from '#node/admin/features/mail/tls-out/tls-out-router.ts';
@@ -79,6 +80,7 @@ export const adminRouter = router({
   directories: directoriesRouter,
   deputies: delegatesRouter,
   erasure: erasureRouter,
+  ediscovery: ediscoveryRouter,
   logExport: logExportRouter,
   checkpointStamps: checkpointStampsRouter,
   policy: policyRouter,

@@ -30,6 +30,7 @@ import { connectionRulesService } from '#node/admin/features/mail/connection-rul
 import { mailboxService } from '#node/admin/features/mail/demo/mailbox-service.ts';
 import { devicesService } from '#node/admin/features/mail/devices/devices-service.ts';
 import { dkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
+import { ediscoveryService } from '#node/admin/features/mail/ediscovery/ediscovery-service.ts';
 import { clusterTraces, type QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { guardedRelease } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { type DigestService, digestService } from '#node/admin/features/mail/queue/quarantine-digest.ts';
@@ -93,6 +94,7 @@ import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import type { clusterClient } from '#node/cluster/administration/client.ts';
 import type { othersClient } from '#node/cluster/peer/others-client.ts';
 import { installerAt } from '#node/host/upgrade/installer.ts';
+import type { ArchiveCalls } from '#node/mail/protect/archive/archive-calls.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
@@ -112,6 +114,7 @@ type FeatureServices = ReturnType<typeof featureServices>['services'];
 export interface ServerDeps extends ServiceDeps {
   readonly address: AddressKeeper;
   readonly alertMonitor: AlertMonitor;
+  readonly archive: ArchiveCalls;
   readonly cluster: ReturnType<typeof clusterClient>;
   readonly others: ReturnType<typeof othersClient>;
   readonly gateways: OtherGateways;
@@ -203,6 +206,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     policy,
     decisions: decisionsService({ ...deps, traces: trace }),
     queue: guardedRelease({ ...queue, ...digestService(deps) }, deps),
+    ediscovery: ediscoveryService(deps),
     tlsOut: tlsOutService(deps),
     pdf: pdfService(deps),
     webmail: webmailService({ ...deps, traces: trace }),

@@ -5,6 +5,7 @@ import { codeClaims } from '#node/admin/features/access/operators/code-claims.ts
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { localStore } from '#node/admin/features/access/operators/local-store.ts';
 import { sessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
+import { serveDeliveries } from '#node/admin/features/mail/messages/find-deliveries.ts';
 import { localTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import { gatewayQuerier, serveTraces } from '#node/admin/features/mail/messages/query-gateways.ts';
 import { clusterQueue, serveQueueRequest } from '#node/admin/features/mail/queue/cluster-queue.ts';
@@ -81,6 +82,7 @@ export const start: StartProcess = async (context) => {
   );
   const gateways = shutdown.add(otherGateways(cluster));
   const queryGateways = gatewayQuerier(traces, others, gateways);
+  shutdown.add(await serveDeliveries(layout, queryGateways, log));
   const quarantine = shutdown.add(quarantineClient(layout));
   const ownQueue = localQueue({ ...deps, journal, quarantine, traces });
   const queue = clusterQueue(ownQueue, gateways, others.waiting);
@@ -103,6 +105,7 @@ export const start: StartProcess = async (context) => {
     reader,
     queryGateways,
     queue,
+    archive: quarantine,
   };
   const { services, trace, drill, upgrading, tls, sharedSettings, publicRoots, within } = shutdown.add(
     createServices(sources, ACCESS_RULES),

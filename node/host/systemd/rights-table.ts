@@ -65,6 +65,7 @@ const SOCKETS: Readonly<Record<SocketName, readonly [Principal, ...Principal[]]>
   othersSocket: ['peer', 'keys', 'web'],
   webSocket: ['web'], // And root, through the CLI.
   traceSocket: ['web', 'peer'],
+  deliveriesSocket: ['web', 'protect'],
   publishSocket: ['web', 'publish'],
   mailboxSocket: ['mailbox', 'web'],
 };

@@ -61,8 +61,10 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { textFile } from '#node/storage/ledger/text-file.ts';
 import { fileRecycler } from '#node/storage/spool/spare-files.ts';
 import { spoolReader } from '#node/storage/spool/spool-reader.ts';
+import { deliveriesClient } from '#node/storage/trace/deliveries.ts';
 import { openJournal } from '#node/storage/trace/journal.ts';
 import { ReadModels } from '#projections/read-models.ts';
+import { archiveCalls } from './archive/archive-calls.ts';
 import { catchUp } from './context/context.ts';
 import { refreshPartnerKeysJob } from './key-learning/refresh-partner-keys.ts';
 import { signReportsJob } from './notices/sign-reports.ts';
@@ -107,7 +109,12 @@ export const start: StartProcess = async (context) => {
   const runLevel = followRunLevel(layout, log);
   const isPaused = (): boolean => runLevel() === 'stopped';
   const commands = spoolCommands({ ...deps, ...pipeline, reasons: deps.state.reasons, isPaused });
-  const quarantineServer = await serveQuarantine(layout, (job) => pool.run(job, 'alone'), commands, log);
+  const quarantineServer = await serveQuarantine(
+    layout,
+    (job) => pool.run(job, 'alone'),
+    { ...commands, ...pipeline.archive.calls },
+    log,
+  );
   const portal = settings.portal ? await startPortalBackend(deps) : null;
   const webmail = await startWebmail({ ...deps, journal });
   const onFault = (error: Error): void => log.error({ error: error.message }, 'fault');
@@ -194,6 +201,7 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
     ...{ settings, layout, log, node, hostname, nowMs, models, feed, state },
     ...{ ledger, cluster, keys, pdfKeys, fetch, authority, authorities },
     outbox: shutdown.add(openOutbox({ layout, ledger, onCount: state.facts, log })),
+    findDeliveries: shutdown.add(deliveriesClient(layout)).find,
     clock: watchClock(layout, log),
     finish: systemMailSigner(models, { keys, hostname, scratch: layout.scratch }),
     validator: certificateValidator(models, validate, nowMs, authorities.untrusted),
@@ -258,11 +266,8 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
     log.error({ error: error.message }, 'cannot write the message trace');
   const journal = shutdown.add(openJournal(layout.trace, 'protect', { onError }));
   const finisher = shutdown.add(messageFinisher(layout, shutdown.add(fileRecycler(layout.spoolSpare)), log));
-  const pool = workerPool<SpooledJob | KeyUpdateJob | OutlineJob, PipelineResult>({
+  const workerOptions = {
     entry: new URL('./worker.ts', import.meta.url),
-    workers: settings.protect.workers,
-    perWorkerMax: 8, // Enough to keep both cores busy while others wait for fsync and signatures.
-    isSmall: (job) => 'spoolId' in job && isSmallMail(job),
     memoryMb: settings.protect.workerMemoryMb,
     timeoutMs: settings.protect.mailTimeoutMs,
     workerData: {
@@ -275,12 +280,22 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
       render: settings.render !== undefined,
       extensions: settings.extensions,
       hidesInternalHosts: settings.protect.hideInternalHosts,
+      decryptAddress: settings.protect.decryptAddress,
       recordsDecisions: records !== null,
       lookups: { waitMs: settings.protect.lookupWaitMs, onFailure: settings.protect.onLookupFailure },
     } satisfies PipelineSettings,
-    onEnter: (job) => ('spoolId' in job ? inFlight.begin(job.spoolId) : () => {}),
     answer: handleRequest,
+  };
+  const pool = workerPool<SpooledJob | KeyUpdateJob | OutlineJob, PipelineResult>({
+    ...workerOptions,
+    workers: settings.protect.workers,
+    perWorkerMax: 8, // Enough to keep both cores busy while others wait for fsync and signatures.
+    isSmall: (job) => 'spoolId' in job && isSmallMail(job),
+    onEnter: (job) => ('spoolId' in job ? inFlight.begin(job.spoolId) : () => {}),
   });
+  const archive = shutdown.add(
+    archiveCalls(() => workerPool({ ...workerOptions, workers: 1, perWorkerMax: 1 })),
+  );
   shutdown.add(pool);
   /** How often recipients have been split off to wait for a lookup. */
   let splits = 0n;
@@ -305,5 +320,5 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
     inFlight.suspects,
   );
   shutdown.add(dispatch.idle);
-  return { pool, dispatch, journal, ending: finisher, hold, splits: () => splits, shutdown };
+  return { pool, archive, dispatch, journal, ending: finisher, hold, splits: () => splits, shutdown };
 }

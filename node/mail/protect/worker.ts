@@ -5,6 +5,7 @@
  * An exception is a bug or an attack on a parser; it fails only that message. If the thread dies (memory, a hang), all
  * its messages fail and the dispatcher finds the culprit.
  */
+
 import { workerData } from 'node:worker_threads';
 import { loadExtensions } from '#node/formats/extensions/load-extensions.ts';
 import { makePdf } from '#node/formats/pdf/make-pdf.ts';
@@ -15,7 +16,9 @@ import type { KeyUpdateJob } from '#node/mail/protect/pipeline/contracts/discove
 import { createPipeline } from '#node/mail/protect/pipeline/pipeline.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import { releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
+import { ruleSetCache } from './pipeline/classify/rule-set-cache.ts';
 import type { MakePdf, PipelineSettings, SpooledJob } from './pipeline/contracts/ports.ts';
+import { type ArchiveJob, decryptArchived } from './pipeline/later/archived-message.ts';
 import { readOutline } from './pipeline/parse/parse.ts';
 import type { OutlineJob } from './quarantine/quarantine-server.ts';
 import { useSmallPools } from './small-pools.ts';
@@ -29,10 +32,12 @@ const pdf: MakePdf = settings.render
   : async (request) => makePdf(request);
 releaseMemoryWhenIdle([]);
 
-serveJobs<SpooledJob | KeyUpdateJob | OutlineJob>((callMain) => {
+serveJobs<SpooledJob | KeyUpdateJob | OutlineJob | ArchiveJob>((callMain) => {
   const runPipeline = createPipeline(settings, callMain, pdf);
   const keys = keysClient(settings.layout);
+  const archiveFacts = ruleSetCache(callMain);
   return (job) => {
+    if ('archived' in job) return decryptArchived(job, archiveFacts, { settings, callMain, keys });
     if ('newsOf' in job) return importKeyUpdates(job, Date.now(), callMain);
     return 'lookAt' in job ? readOutline(job.lookAt, keys) : runPipeline(job);
   };

@@ -1,6 +1,7 @@
 /** The envelope of one SMTP transaction: MAIL FROM and RCPT TO, their limits, and the trace record of its outcome. */
 
 import { isUtf8 } from 'node:buffer';
+import { addressKey } from '#domain/formats/address/address.ts';
 import type { EnvelopeRecipient, SessionFacts } from '#domain/formats/smtp/envelope.ts';
 import { isGatewayName } from '#node/platform/service-address/gateway-names.ts';
 import { type CloudConnection, recogniseCloud } from './cloud/identify-tenant.ts';
@@ -159,7 +160,9 @@ export class Transaction {
 
   /** Rejecting a recipient now avoids a later bounce to a possibly forged sender. */
   async #rejectionOf(address: string, isAllKnown = false): Promise<Reply | null> {
-    const { recipients, verifier } = this.#context;
+    const { recipients, verifier, settings } = this.#context;
+    if (addressKey(address) === addressKey(settings.protect.decryptAddress ?? ''))
+      return REPLIES.noSuchRecipient;
     const isOurs = recipients.isOurs(address.slice(address.lastIndexOf('@') + 1));
     if (isOurs === null) return REPLIES.localError;
     const classification = isOurs ? recipients.classify(address) : 'unknown';

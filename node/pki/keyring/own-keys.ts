@@ -3,6 +3,7 @@
  *
  * `models.reach` holds the keys that operators assigned to addresses and domains.
  */
+
 import { domainOf } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
@@ -33,11 +34,15 @@ export interface OwnOpenPgpKey {
  * Every certificate with which this address can decrypt: its own, including old ones; those that an operator assigned
  * to it, since partners keep using a renamed user's old certificate; and those of its mail domain.
  */
-export function decryptCertificates(models: ReadModels, address: string): OwnCertificate[] {
-  const assigned = assignedKeys(models, address, 'smime').flatMap((sha256) =>
+export function decryptCertificates(
+  models: ReadModels,
+  address: string,
+  withDomain = true,
+): OwnCertificate[] {
+  const assigned = assignedKeys(models, address, 'smime', withDomain).flatMap((sha256) =>
     keysOfAssigned(models, sha256, domainOf(address)),
   );
-  const names = [...new Set([address, domainKeysOf(address)])];
+  const names = withDomain ? [...new Set([address, domainKeysOf(address)])] : [address];
   const all = [...names.flatMap((name) => certifiedKeys(models, name)), ...assigned];
   const unique = new Map(all.map((item) => [item.certificate.facts.sha256, item]));
   return [...unique.values()].map(({ certificate, key }) =>
@@ -48,10 +53,15 @@ export function decryptCertificates(models: ReadModels, address: string): OwnCer
 const domainKeysOf = (address: string): string => domainKeysAddress(domainOf(address));
 
 /** Fingerprints of what operators assigned to the address or its domain. */
-function assignedKeys({ reach }: ReadModels, address: string, technology: 'smime' | 'openpgp'): string[] {
+function assignedKeys(
+  { reach }: ReadModels,
+  address: string,
+  technology: 'smime' | 'openpgp',
+  withDomain: boolean,
+): string[] {
   const prefix = `${technology}/`;
   return reach
-    .keysFor(address, true)
+    .keysFor(address, withDomain)
     .flatMap(({ key }) => (key.startsWith(prefix) ? [key.slice(prefix.length)] : []));
 }
 
@@ -69,11 +79,11 @@ export function ownCertificate(
 }
 
 /** The keys of the address and its domain, and those that an operator assigned to it. */
-export function decryptOpenPgpKeys(models: ReadModels, address: string): OwnOpenPgpKey[] {
-  const assigned = assignedKeys(models, address, 'openpgp').flatMap(
+export function decryptOpenPgpKeys(models: ReadModels, address: string, withDomain = true): OwnOpenPgpKey[] {
+  const assigned = assignedKeys(models, address, 'openpgp', withDomain).flatMap(
     (fingerprint) => models.ownKeys.ofFingerprint(fingerprint) ?? [],
   );
-  const names = [...new Set([address, domainKeysOf(address)])];
+  const names = withDomain ? [...new Set([address, domainKeysOf(address)])] : [address];
   const all = [...names.flatMap((name) => ownOpenPgpKeys(models, name)), ...assigned.map(asOpenPgp)];
   return [...new Map(all.map((key) => [key.keyId, key])).values()];
 }

@@ -11,7 +11,7 @@ const words = (text: string): string[] => text.trim().split(/\s+/);
 export const NETWORK_ENTRIES: readonly string[] = words(`
   hostname receive.listeners receive.submission receive.tls receive.postmaster
   receive.sizeBytesMax receive.recipientsMax receive.connectionsMax receive.connectionsPerPeerMax
-  receive.idleTimeoutMs receive.receivedLinesMax protect.hideInternalHosts
+  receive.idleTimeoutMs receive.receivedLinesMax protect.hideInternalHosts protect.decryptAddress
   send.routes send.providers send.perDestinationMax send.retryAfterMs send.lifetimeMs send.delayNoticeAfterMs
   send.mtaSts send.resolver send.tlsReports send.connectTimeoutMs send.idleTimeoutMs
   send.bindAddress send.bindAddress6 send.ipVersions

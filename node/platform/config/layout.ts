@@ -151,6 +151,8 @@ function pathsUnder(root: string) {
     webSocket: at('run', 'web.sock'),
     /** Served by `web`: `peer` forwards trace queries from other gateways. */
     traceSocket: at('run', 'trace.sock'),
+    /** Served by `web`: `protect` asks who received an encrypted message. */
+    deliveriesSocket: at('run', 'deliveries.sock'),
     /** Served by `peer`: `web` sends requests to other gateways. */
     othersSocket: at('run', 'others.sock'),
     mailboxSocket: at('run', 'mailbox.sock'),

@@ -152,6 +152,8 @@ export const settingsSchema = z.strictObject({
       onLookupFailure: z.enum(['bounce', 'follow-rule']).default('bounce'),
       /** Removes internal host names from the Received fields of outgoing mail. */
       hideInternalHosts: z.boolean().default(false),
+      /** Users forward messages that arrived encrypted to this address, and get them back decrypted. */
+      decryptAddress: mailbox.optional(),
       /** How long decisions are kept for replay and for testing draft rules. 0 disables the records. */
       decisionsKeptDays: z.number().int().min(0).max(RETENTION_DAYS_MAX).default(RETENTION_DAYS_MAX),
       /** How long message traces are kept. */

@@ -74,10 +74,10 @@ describe('the pages in each role', () => {
     for (const permission of areas.values()) {
       await become({ roles: [], permissions: [permission] });
       const offered = await walk().catch((error: Error) => assert.fail(`${permission}: ${error.message}`));
-      assert.ok(
-        offered.some((path) => !['/', '/approvals'].includes(path)),
-        `${permission} has no page`,
-      );
+      // E-discovery runs on the command line, and only its approval is in the admin UI.
+      const isOwnPage = (path: string): boolean =>
+        permission === 'change-ediscovery' ? path === '/approvals' : !['/', '/approvals'].includes(path);
+      assert.ok(offered.some(isOwnPage), `${permission} has no page`);
     }
   });
 });

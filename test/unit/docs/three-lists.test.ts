@@ -22,6 +22,7 @@ const WITHOUT_COMMAND: Exceptions = {
 };
 
 const WITHOUT_PAGE: Exceptions = {
+  'it reads and writes whole folders of files': 'ediscovery.*',
   'the page calls a procedure that does this and more':
     'queue.list queue.held queue.release queue.drop queue.actOnDomain cluster.remove directory.about',
 };

@@ -1,5 +1,5 @@
 /** `sealgate approvals`: requests that need a second operator. */
-import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
+import { ALWAYS_APPROVED_ACTIONS, APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import type { Input } from '#node/admin/client/api.ts';
 import { arg, type Commands, command, GLOBAL_OPTIONS, reason } from '../core/command.ts';
 import { formatTime, table } from '../core/output.ts';
@@ -17,6 +17,15 @@ const decisionCommand = (decision: 'approve' | 'decline', summary: string, optio
     },
   });
 
+const archiveSubject = ({
+  custodians,
+  domainKeys,
+  mails,
+  input,
+  source,
+}: Readonly<Record<string, string>>): string =>
+  `keys: ${custodians}; domain keys: ${domainKeys ?? 'none'}; messages: ${mails}; input digest: ${input}; files: ${source}`;
+
 export const commands: Commands = {
   'approvals list': command({
     summary: 'List pending and recently decided requests',
@@ -30,12 +39,13 @@ export const commands: Commands = {
           id: (r) => r.id.slice(0, SHORT_ID_LENGTH),
           state: (r) => r.state,
           action: (r) => r.act,
-          subject: (r) => Object.values(r.about).join(' '),
+          subject: (r) =>
+            r.act === 'decrypt-archive' ? archiveSubject(r.about) : Object.values(r.about).join(' '),
           'requested by': (r) => r.askedBy,
           reason: (r) => r.reason,
           expires: (r) => formatTime(r.untilMs),
         }),
-        `Four-eyes approval is required for: ${demandedFor.join(', ') || 'nothing'}`,
+        `Four-eyes approval is required for: ${[...demandedFor, ...ALWAYS_APPROVED_ACTIONS.map((act) => `${act} (always)`)].join(', ')}`,
       );
     },
   }),

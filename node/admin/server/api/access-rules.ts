@@ -6,7 +6,11 @@
  */
 import type { AnyRouter } from '@trpc/server';
 import type { z } from 'zod';
-import { APPROVABLE_ACTIONS, type ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
+import {
+  ALWAYS_APPROVED_ACTIONS,
+  APPROVABLE_ACTIONS,
+  type ApprovableAct,
+} from '#domain/admin/approvals/approval-policy.ts';
 import { ROLES, type Role } from '#domain/admin/operators/role.ts';
 import { AREA_ROLES, type Area, type ProcedureMeta } from './procedure-meta.ts';
 
@@ -49,7 +53,8 @@ export interface Permission {
 export const PERMISSIONS: readonly Permission[] = (Object.keys(AREA_ROLES) as Area[]).flatMap((area) => {
   const role = AREA_ROLES[area];
   const viewPermission = { name: `see-${area}`, area, role: null };
-  return role === null ? [viewPermission] : [viewPermission, { name: `change-${area}`, area, role }];
+  const changePermissions = role === null ? [] : [{ name: `change-${area}`, area, role }];
+  return area === 'ediscovery' ? changePermissions : [viewPermission, ...changePermissions]; // It has nothing to view.
 });
 
 const OPERATOR_ROLES = ROLES.filter((role) => role.endsWith('-operator'));
@@ -106,9 +111,9 @@ export class AccessRules {
   }
 
   /** The actions that a caller of these procedures may approve: those they may perform themselves. */
-  approvableWith(allowed: ReadonlySet<string>): ChosenAct[] {
+  approvableWith(allowed: ReadonlySet<string>): ApprovableAct[] {
     if (!allowed.has('approvals.decide')) return [];
-    return APPROVABLE_ACTIONS.filter((action) =>
+    return [...APPROVABLE_ACTIONS, ...ALWAYS_APPROVED_ACTIONS].filter((action) =>
       this.procedures.some(({ name, approval }) => approval === action && allowed.has(name)),
     );
   }

@@ -2,7 +2,7 @@
  * What a procedure declares beside its input and handler. The role matrix, custom-role permissions, token scopes and the OpenAPI
  * document are all derived from these declarations (docs/development/admin-server.md).
  */
-import type { ChosenAct } from '#domain/admin/approvals/approval-policy.ts';
+import type { ApprovableAct } from '#domain/admin/approvals/approval-policy.ts';
 import type { Disclosure } from '#domain/admin/audit/disclosure.ts';
 import type { Role } from '#domain/admin/operators/role.ts';
 
@@ -27,9 +27,10 @@ export const AREA_ROLES = {
   cluster: 'system-operator',
   system: 'system-operator',
   backup: 'system-operator',
+  ediscovery: 'administrator',
   log: null,
   operators: null,
-} as const satisfies Record<string, OperatorRole | null>;
+} as const satisfies Record<string, Exclude<Role, 'auditor'> | null>;
 
 export type Area = keyof typeof AREA_ROLES;
 
@@ -74,7 +75,7 @@ interface Declaration {
   /** Overrides whether API tokens may call it; `isOpenToTokens` has the default. */
   readonly tokens?: boolean;
   /** Callers of this procedure may approve this action for others. The handler enforces the approval itself. */
-  readonly approval?: ChosenAct;
+  readonly approval?: ApprovableAct;
 }
 
 export interface ReadDeclaration extends Declaration {

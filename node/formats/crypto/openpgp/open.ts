@@ -128,8 +128,8 @@ export interface OwnKey {
 export interface OpenRequest {
   /** Armoured or binary. The parsed form is cached per array, so it must not change between recipients. */
   readonly message: Uint8Array;
-  /** Only the keys of the recipient that the message is decrypted for. */
-  readonly ownKeys: readonly OwnKey[];
+  /** Only the keys of the recipient that the message is decrypted for. A function chooses them by the binary message. */
+  readonly ownKeys: readonly OwnKey[] | ((binary: Uint8Array) => Promise<readonly OwnKey[]>);
   readonly keys: Pick<PrivateKeyOperations, 'openPgpSessionKey'>;
   readonly findSigners: FindSigners;
   readonly budget: DecompressionBudget;
@@ -160,7 +160,8 @@ export async function openOpenPgp(request: OpenRequest): Promise<DecryptionResul
   const { binary, parts } = read;
   if (parts === null) return openSigned(binary, request);
   if (parts.integrity === 'none') return notOpened(failedReport('no integrity protection'));
-  const found = await sessionKeys(parts, request);
+  const ownKeys = typeof request.ownKeys === 'function' ? await request.ownKeys(binary) : request.ownKeys;
+  const found = await sessionKeys(parts, ownKeys, request);
   if (found.candidates.length === 0) {
     const [unknownMethod] = parts.recipients.flatMap(({ algorithm }) => postQuantumName(algorithm) ?? []);
     const report = reportOf(parts, found.recipient, null, 'no-key');
@@ -197,7 +198,8 @@ function parseCached(message: Uint8Array): ParsedMessage {
   return read;
 }
 
-function binaryOf(message: Uint8Array): Uint8Array {
+/** Removes the armour, if there is any. Throws `OpenPgpError`. */
+export function binaryOf(message: Uint8Array): Uint8Array {
   if (message.length > 2 * MESSAGE_BYTES_MAX) throw new OpenPgpError('too-large', 'too large for OpenPGP');
   if (!isArmoured(message)) return message;
   const blocks = readArmour(message);
@@ -213,10 +215,14 @@ interface FoundSessionKeys {
   readonly recipient: NamedAlgorithm | null;
 }
 
-async function sessionKeys(parts: EncryptedParts, request: OpenRequest): Promise<FoundSessionKeys> {
+async function sessionKeys(
+  parts: EncryptedParts,
+  ownKeys: readonly OwnKey[],
+  request: OpenRequest,
+): Promise<FoundSessionKeys> {
   const candidates: OpenPgpSessionKey[] = [];
   let recipient: NamedAlgorithm | null = null;
-  for (const ownKey of request.ownKeys) {
+  for (const ownKey of ownKeys) {
     const key = await parsedKey(ownKey.publicKey);
     const ids = new Set(key.getKeys().map((part) => part.getKeyID().toHex()));
     const entries = parts.recipients.filter(({ keyId }) => keyId === null || ids.has(keyId));

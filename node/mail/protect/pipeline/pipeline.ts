@@ -3,11 +3,14 @@
  *
  *   parse → classify → decrypt → plan → rewrite → protect → enqueue
  *
+ * A message to the decrypt address is not delivered: `later/` takes each message in it through these stages instead.
+ *
  * The message trace records decrypt, rewrite and enqueue under their stored names: `open`, `stamp` and `relay`.
  *
  * Every outcome is a value: a message is queued, bounced or quarantined. An exception is a bug or, depending on its `code`, a
  * temporary failure; the message then stays in the spool.
  */
+import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { OpenedMail, ReceivedMail } from '#domain/mail/stages.ts';
@@ -25,6 +28,7 @@ import { queueWriter } from '#node/storage/queue/queue-writer.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { classifyWithKeys, withAuthentication } from './classify/classify.ts';
 import { ruleSetCache } from './classify/rule-set-cache.ts';
+import { ciphertextDigests } from './content/ciphertexts.ts';
 import type {
   MakePdf,
   OutgoingQueue,
@@ -45,6 +49,7 @@ import { type Enqueued, enqueueMail } from './enqueue/enqueue.ts';
 import { bounceMail } from './enqueue/manual-bounce.ts';
 import { passUnchanged } from './enqueue/pass-through.ts';
 import { holdMail } from './enqueue/quarantine.ts';
+import { prepareAnswer } from './later/decrypt-request.ts';
 import { parseMail } from './parse/parse.ts';
 import { remainingRecipients } from './plan/adopted-message.ts';
 import { planDelivery } from './plan/plan.ts';
@@ -95,18 +100,59 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
       const mail = { header, octets };
       const { report, record } = header.sendBack
         ? { report: await bounceMail(mail, header.sendBack, ports), record: null }
-        : await runStages(mail, job.again ?? false, ports, requestFacts, authentication);
-      return { report: { ...withBounced(report, bounce), zone }, record };
+        : await processMail(mail, job.again ?? false, ports, requestFacts, authentication);
+      return { report: { ...withRecipientsOf(report, bounce), zone }, record };
     } finally {
       file.close();
     }
   };
 }
 
-function withBounced(report: MailReport, bounce: MailReport | null): MailReport {
-  if (bounce === null || bounce.recipients.length === 0) return report;
-  const reports = [...(report.reports ?? []), ...(bounce.reports ?? [])];
-  return { ...report, recipients: [...report.recipients, ...bounce.recipients], reports };
+function withRecipientsOf(report: MailReport, other: MailReport | null): MailReport {
+  if (other === null || other.recipients.length === 0) return report;
+  const reports = [...(report.reports ?? []), ...(other.reports ?? [])];
+  return { ...report, recipients: [...report.recipients, ...other.recipients], reports };
+}
+
+/** Separates the decrypt address from the other recipients, who get the message as usual. */
+async function processMail(
+  received: ReceivedMail,
+  isRetry: boolean,
+  ports: PipelinePorts,
+  requestFacts: RequestFacts<PolicySnapshot>,
+  authentication: MailAuthentication,
+): Promise<PipelineResult> {
+  const { header } = received;
+  const { decryptAddress } = ports.settings;
+  const { requested = [], others = [] } = Object.groupBy(header.envelope.recipients, ({ address }) =>
+    decryptAddress && addressKey(address) === addressKey(decryptAddress) ? 'requested' : 'others',
+  );
+  const parsed = requested.length > 0 ? parseMail(received) : null;
+  if (parsed?.kind !== 'continue') return runStages(received, isRetry, ports, requestFacts, authentication);
+  const headerFor = (recipients: typeof others): SpoolHeader => ({
+    ...header,
+    envelope: { ...header.envelope, recipients },
+  });
+  // Either part may have to wait, so neither is queued until both are ready.
+  const enqueueAnswer = await prepareAnswer(
+    { ...parsed.mail, header: headerFor(requested) },
+    requestFacts,
+    ports,
+  );
+  const rest =
+    others.length > 0
+      ? await runStages(
+          { ...received, header: headerFor(others) },
+          isRetry,
+          ports,
+          requestFacts,
+          authentication,
+        )
+      : null;
+  const answered = await enqueueAnswer(isRetry);
+  return rest
+    ? { ...rest, report: withRecipientsOf(rest.report, answered) }
+    : { report: answered, record: null };
 }
 
 async function runStages(
@@ -156,6 +202,10 @@ function buildReport(
   queued: Enqueued,
   { stages }: StageTimer,
 ): MailReport {
+  const versions = mail.facts.zone === 'outside' ? [...new Set(mail.versions.values())] : [];
+  const ciphertexts = ciphertextDigests(
+    versions.filter(({ verdict }) => verdict.encryption === 'not-opened'),
+  );
   return {
     spoolId: mail.header.spoolId,
     messageId: firstValue(mail.entity.header, 'message-id') ?? '',
@@ -164,6 +214,7 @@ function buildReport(
     position: facts.position,
     ruleBookPosition: policy.position,
     verdict: worstVerdict(mail),
+    ...(ciphertexts.length > 0 && { ciphertexts }),
     ...(mail.checked && { checks: mail.checked.words }),
     recipients: queued.recipients.map((r) => ({ ...r, ruleBook: ruleSetRefOf(facts, r.recipient) })),
     ...(queued.reports.length > 0 ? { reports: queued.reports } : {}),

@@ -233,7 +233,7 @@ function delegateOf(models: ReadModels, absent: string, atMs: number): DeputySta
 }
 
 /** Includes addresses from before a rename, and those of users who have left. */
-function addressesOfOwner(
+export function addressesOfOwner(
   { directory, people }: Pick<ReadModels, 'directory' | 'people'>,
   address: string,
 ): string[] {

@@ -18,6 +18,7 @@ import type { TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.
 import type { CertificateValidator, SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import { boundsOf, clockInDoubt } from '#node/platform/clock/clock-watch.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { senderPerson, type UserDirectory } from '../directory/user-directory.ts';
 import type { AnnouncementHandler } from '../key-learning/learn-capabilities.ts';
@@ -34,6 +35,7 @@ import type {
 } from '../pipeline/contracts/requests.ts';
 import type { MailboxHandler } from '../webmail/mailbox-requests.ts';
 import type { ChallengeHandler } from './acme-challenges.ts';
+import { entitledKeys } from './entitled-keys.ts';
 import { type PolicyScope, policyScopeOf } from './policy-scope.ts';
 import { absenceOf, partnerKeysOf, recipientKeys } from './recipient-facts.ts';
 
@@ -54,6 +56,7 @@ export interface HandlerPorts extends Pick<ProtectContext, 'models' | 'nowMs' | 
   /** Resolves when the read models include the keys. */
   readonly keepFound: (found: FoundKeys) => Promise<void>;
   readonly timeStamp: TimeStampProvider;
+  readonly findDeliveries: FindDeliveries;
   readonly challenges: ChallengeHandler;
   /** The organisation that a listener is bound to; null if it is shared. */
   readonly organisationOfListener: (listener: string) => string | null;
@@ -108,6 +111,7 @@ export function createRequestHandler(
     mailbox: (params) => ports.mailbox(params),
     takeBack: (params) => ports.takeBack(params),
     alertTurn: async ({ to, rules }) => quotaOf(to, rules),
+    entitledKeys: (params) => entitledKeys(ports, params),
     openPgpSigners: async (params) => openPgpSigners(ports.models, params),
     mailSigning: async ({ version }) => {
       const signing = mailSigning(ports.models);

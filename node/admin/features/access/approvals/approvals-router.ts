@@ -37,7 +37,10 @@ export const approvalsRouter = router({
     }),
 
   policy: read({ access: 'approver', scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    async ({ ctx }) => ({ ...(await ctx.services.approvals.policy()), ownActs: approvableActions(ctx) }),
+    async ({ ctx }) => ({
+      ...(await ctx.services.approvals.policy()),
+      ownActs: APPROVABLE_ACTIONS.filter((act) => approvableActions(ctx).includes(act)),
+    }),
   ),
 
   setPolicy: change({

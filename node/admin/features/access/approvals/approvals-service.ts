@@ -9,6 +9,7 @@ import { approvalDecider, approvalStream, isOpen } from '#domain/admin/approvals
 import {
   APPROVABLE_ACTIONS,
   APPROVAL_POLICY_STREAM,
+  type ApprovableAct,
   approvalPolicyDecider,
   type ChosenAct,
   type GuardedAct,
@@ -49,7 +50,7 @@ export interface ConsentPolicy {
 export interface Viewer {
   readonly actor: string;
   /** The actions that the viewer may perform. */
-  readonly acts: readonly ChosenAct[];
+  readonly acts: readonly ApprovableAct[];
   /** If false, the viewer sees only requests that they made or could approve. */
   readonly seesAll: boolean;
 }
@@ -95,7 +96,7 @@ export function approvalsService(deps: ServiceDeps, access: AccessRules) {
       });
     },
     async decide(
-      { id, decision, acts }: { id: string; decision: 'approve' | 'decline'; acts: readonly ChosenAct[] },
+      { id, decision, acts }: { id: string; decision: 'approve' | 'decline'; acts: readonly ApprovableAct[] },
       by: Actor,
     ) {
       const candidates = approvals

@@ -48,6 +48,15 @@ export function scopedServices(
       policy: scopedPolicy(services.policy, scope),
       pdf: scopedPdf(services.pdf, scope),
       audit: auditService(ledger, models, (event) => concernsOrganisation(event, scope, models)),
+      // A job belongs to the operator who began it.
+      ediscovery: {
+        ...services.ediscovery,
+        async begin(request, by) {
+          if (!request.custodians.every(scope.hasTyped))
+            throw notFound('There is no user with this address.');
+          return services.ediscovery.begin(request, by);
+        },
+      },
       past: services.past,
       mailbox: null,
     };

@@ -47,7 +47,12 @@ function applyDecision(parts: MailParts, record: Decided): MailParts {
     .map(({ atMs, recipient, why }): EarlierHold => ({ atMs, recipient, why }));
   const recipients = [...earlier.filter((r) => !isDecided(r)), ...record.recipients];
   const holds = trimQuarantineRecords([...(parts.holds ?? []), ...endedQuarantines]);
-  return { ...parts, decided: { ...record, recipients }, ...(holds.length > 0 && { holds }) };
+  const ciphertexts = [...new Set([...(decided?.ciphertexts ?? []), ...(record.ciphertexts ?? [])])];
+  return {
+    ...parts,
+    decided: { ...record, recipients, ...(ciphertexts.length > 0 && { ciphertexts }) },
+    ...(holds.length > 0 && { holds }),
+  };
 }
 
 function withLists(parts: MailParts, more: Lists): MailParts {

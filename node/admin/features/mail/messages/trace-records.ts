@@ -40,6 +40,7 @@ const decidedSchema = z.looseObject({
   position: z.string(),
   ruleBookPosition: z.string(),
   verdict: z.custom<Verdict>((value) => typeof value === 'object' && value !== null && 'layers' in value),
+  ciphertexts: z.array(z.string()).optional(),
   checks: z.object({ spf: z.string(), dkim: z.string(), dmarc: z.string(), arc: z.string() }).optional(),
   recipients: z.array(
     z.object({

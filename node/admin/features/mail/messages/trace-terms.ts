@@ -59,6 +59,7 @@ export function termsOf(parts: MailParts): Set<string> {
   if (sender !== null) addAddress('from', sender);
   for (const address of recipients) addAddress('to', address);
   add('message', bareMessageId(decided?.messageId ?? ''));
+  for (const digest of decided?.ciphertexts ?? []) add('message', digest);
   for (const { rule, copies } of decided?.recipients ?? []) {
     add('rule', rule);
     for (const { protection } of copies) add('left', protectionKindOf(protection));

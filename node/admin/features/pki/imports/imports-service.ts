@@ -5,6 +5,7 @@
  */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
+import { CSV_START, csvLine } from '#domain/kernel/text/csv.ts';
 import {
   type ImportPurpose,
   importFile,
@@ -19,7 +20,6 @@ import type { ImportContent, ImportJob, JobEntry, UnfinishedImport } from './imp
 import { pdfPasswordTable } from './pdf-password-table.ts';
 import { filesInZip, isZip, type ZipFile } from './zip-entries.ts';
 
-/** RFC 4180, with a BOM so that spreadsheets read it as UTF-8. */
 function csvOf(entries: readonly JobEntry[]): Buffer {
   const rows = entries.map(({ file, what, name, outcome, note, id, about }) => [
     file,
@@ -31,14 +31,9 @@ function csvOf(entries: readonly JobEntry[]): Buffer {
     about?.fingerprint ?? '',
     about?.addresses.join(' ') ?? '',
   ]);
-  const lines = [['file', 'what', 'name', 'outcome', 'note', 'id', 'fingerprint', 'addresses'], ...rows].map(
-    (row) => row.map(cell).join(','),
-  );
-  return Buffer.from(`\ufeff${lines.join('\r\n')}\r\n`);
+  const head = ['file', 'what', 'name', 'outcome', 'note', 'id', 'fingerprint', 'addresses'];
+  return Buffer.from(CSV_START + [head, ...rows].map(csvLine).join(''));
 }
-
-/** Prevents formula injection: names in certificates are untrusted input. */
-const cell = (text: string): string => `"${text.replace(/^(?=[=+\-@\t\r])/, "'").replaceAll('"', '""')}"`;
 
 const UPLOAD_BYTES_MAX = 64 * 1024 * 1024; // 15,000 PKCS#12 files.
 const JOBS_MAX = 4; // Keeps the latest reports. One job runs at a time and the others wait.

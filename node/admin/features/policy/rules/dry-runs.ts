@@ -73,6 +73,7 @@ export function dryRunLookups(
     keepFound: async () => {},
     timeStamp: unsupported('signs nothing'),
     challenges: { isExpected: async () => false, respond: async () => null },
+    findDeliveries: unsupported('decrypts nothing'),
     organisationOfListener: listenersOf(settings),
     nowMs,
   });

@@ -38,6 +38,8 @@ export interface PipelineSettings {
   readonly extensions?: ExtensionSettings;
   /** Whether internal hosts are removed from the Received fields of outgoing mail. */
   readonly hidesInternalHosts?: boolean;
+  /** `protect.decryptAddress`. */
+  readonly decryptAddress?: string | undefined;
   /** Whether the inputs of policy decisions are recorded. */
   readonly recordsDecisions: boolean;
 }

@@ -44,6 +44,8 @@ export interface MailReport {
   readonly position: string;
   readonly ruleBookPosition: string;
   readonly verdict: Verdict;
+  /** The digests of incoming data that could not be decrypted. They prove later who received it. */
+  readonly ciphertexts?: readonly string[];
   /** The SPF, DKIM, DMARC and ARC results, if checked. */
   readonly checks?: CheckResults;
   readonly recipients: readonly RecipientReport[];

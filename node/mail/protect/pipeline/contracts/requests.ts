@@ -113,6 +113,8 @@ export interface RecipientKeys {
   readonly webmail?: WebmailFacts | undefined;
 }
 
+export type DecryptKeys = Pick<RecipientKeys, 'decryptCertificates' | 'decryptOpenPgp'>;
+
 export interface FactsRequest {
   /** MAIL FROM. */
   readonly sender: string | null;
@@ -216,6 +218,8 @@ export interface Requests {
   takeBack: [RecallRequest, boolean];
   /** Whether an alert may be sent. `rules` is the rule names, joined. */
   alertTurn: [{ to: string; rules: string }, AlertQuota];
+  /** The keys that may decrypt an old message for a user. `isUnconfirmed`: the traces that decide on domain keys were unavailable. */
+  entitledKeys: [{ address: string; ciphertext: string }, DecryptKeys & { readonly isUnconfirmed: boolean }];
   openPgpSigners: [{ addresses: readonly string[] }, OpenPgpSigners];
   /** Returns null if this version is still current. */
   mailSigning: [{ version: string }, MailSigning | null];

@@ -29,7 +29,7 @@ import type { FactsResponse, PolicyContext, PolicySnapshot, RecipientKeys } from
 import { reportAttachedCertificates } from './attached-certificates.ts';
 import { unwrapWithIncludedKeys } from './attached-openpgp-keys.ts';
 import { disarmed, disarmIfUnauthenticated } from './disarm.ts';
-import type { UnwrapContext, UnwrapResult } from './layer.ts';
+import type { KeysFor, UnwrapContext, UnwrapPorts, UnwrapResult } from './layer.ts';
 import { withSignedOriginals } from './payload.ts';
 import { senderOf } from './signer-validation.ts';
 import { newDecompressionBudget, unwrapLayers } from './unwrap-layers.ts';
@@ -51,11 +51,13 @@ export function decryptMail(
   return openMail(mail, { ...facts, recipients }, (recipient) => policyOf(recipient).book.book, ports);
 }
 
+/** With `keysFor`, the message is an old one, from which no keys are learned. */
 export async function openMail(
   received: ClassifiedMail,
   facts: FactsResponse,
   policyFor: (recipient: string) => OpenPolicy,
-  ports: PipelinePorts,
+  ports: UnwrapPorts,
+  keysFor?: KeysFor,
 ): Promise<OpenedMail> {
   const mail = received.facts.zone === 'outside' ? withoutWrapping(received) : received;
   const versions = new Map<string, Version>();
@@ -90,6 +92,9 @@ export async function openMail(
     }
     const context: UnwrapContext = {
       recipient,
+      keysFor: isRetry
+        ? (ciphertext) => ports.callMain('entitledKeys', { address: recipient.address, ciphertext })
+        : keysFor,
       ports,
       from: mail.from,
       mail: { spoolId: mail.header.spoolId, messageId: firstValue(mail.entity.header, 'message-id') },
@@ -99,10 +104,10 @@ export async function openMail(
       budget,
       weakCiphers,
     };
-    const opened = await (isRetry ? unwrapLayers : unwrapWithIncludedKeys)(mail, context);
+    const opened = await (context.keysFor ? unwrapLayers : unwrapWithIncludedKeys)(mail, context);
     if (facts.clockDoubt && opened.layers.some(isExpiredOpenPgp))
       throw clockInDoubt('the validity of the signature');
-    if (!isRetry) await reportAttachedCertificates(opened.content ?? mail, context);
+    if (!context.keysFor) await reportAttachedCertificates(opened.content ?? mail, context);
     const unpacks = unpackWinmail !== 'never';
     const version = versionOf(mail, opened, unprotectedVersion, { ports, unpacks });
     if (!opened.layers.some((layer) => layer.kind === 'encrypted')) commonVersion = version; // No private key was needed.
@@ -135,7 +140,7 @@ function versionOf(
   mail: ClassifiedMail,
   opened: UnwrapResult,
   asReceived: Version,
-  { ports, unpacks }: { readonly ports: PipelinePorts; readonly unpacks: boolean },
+  { ports, unpacks }: { readonly ports: UnwrapPorts; readonly unpacks: boolean },
 ): Version {
   const { layers, left } = opened;
   if (layers.length === 0 && left.length === 0) return asReceived;

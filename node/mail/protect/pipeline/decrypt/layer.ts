@@ -11,7 +11,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { MailContent } from '../content/content.ts';
 import type { MailName } from '../contracts/discovered-keys.ts';
-import type { CallMain, RecipientKeys } from '../contracts/requests.ts';
+import type { CallMain, DecryptKeys, RecipientKeys } from '../contracts/requests.ts';
 
 /** The encoded size. In a larger message, the entries of a thousand recipients make up a fifth at most. */
 const CACHED_BYTES_MAX = 4 * 1024 * 1024;
@@ -45,8 +45,13 @@ export interface UnwrapPorts {
   readonly keys: UnwrapPort & Pick<KeysPort, 'openPgpSessionKey'>;
 }
 
+/** The keys that may be tried on the encrypted data with this digest (`ciphertextDigest`). */
+export type KeysFor = (ciphertext: string) => Promise<DecryptKeys>;
+
 export interface UnwrapContext {
   readonly recipient: RecipientKeys;
+  /** Replaces the recipient's keys for a message that is decrypted after its delivery. */
+  readonly keysFor?: KeysFor | undefined;
   readonly ports: UnwrapPorts;
   /** The canonical From address; null unless there is exactly one. */
   readonly from: string | null;

@@ -16,6 +16,7 @@ import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
 import { type InlinePiece, openInline } from '#node/formats/crypto/openpgp/inline.ts';
 import { failedReport, type OpenRequest, openOpenPgp } from '#node/formats/crypto/openpgp/open.ts';
 import { type FindSigners, verifyDetached } from '#node/formats/crypto/openpgp/verify.ts';
+import { ciphertextDigest } from '../content/ciphertexts.ts';
 import { entityOf, type MailContent } from '../content/content.ts';
 import { cachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
 import { fileEntity, hasExtension, payloadOf, payloadSettingsOf, signedPart, textEntity } from './payload.ts';
@@ -32,9 +33,12 @@ function signersOf(context: UnwrapContext): FindSigners {
 }
 
 function requestOf(message: Uint8Array, context: UnwrapContext): OpenRequest {
+  const { keysFor } = context;
   return {
     message,
-    ownKeys: context.recipient.decryptOpenPgp,
+    ownKeys: keysFor
+      ? async (binary) => (await keysFor(ciphertextDigest([binary]))).decryptOpenPgp
+      : context.recipient.decryptOpenPgp,
     keys: context.ports.keys,
     findSigners: signersOf(context),
     budget: context.budget,

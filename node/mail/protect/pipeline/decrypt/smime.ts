@@ -17,6 +17,7 @@ import { readSigned, type SignedReport } from '#node/formats/crypto/cms/read-sig
 import type { RecipientCache } from '#node/formats/crypto/cms/recipient-cache.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
+import { ciphertextDigest } from '../content/ciphertexts.ts';
 import type { MailContent } from '../content/content.ts';
 import { isMessageName } from '../content/protected-part.ts';
 import { cachedBody, type LayerResult, type UnwrapContext } from './layer.ts';
@@ -42,6 +43,7 @@ type Source = () => Iterable<Uint8Array>;
 const recipientCaches = new WeakMap<MimeEntity, RecipientCache>();
 
 async function openEncrypted(mail: MailContent, cms: Source, context: UnwrapContext): Promise<LayerResult> {
+  const { decryptCertificates } = (await context.keysFor?.(ciphertextDigest(cms()))) ?? context.recipient;
   const scratch = sealedScratch(context.ports.settings.layout.scratch);
   const seen = recipientCaches.get(mail.entity) ?? {};
   recipientCaches.set(mail.entity, seen);
@@ -49,7 +51,7 @@ async function openEncrypted(mail: MailContent, cms: Source, context: UnwrapCont
   const report = await openEnvelope({
     cms: cached ? () => [cached] : cms,
     seen,
-    keys: context.recipient.decryptCertificates.map((own) => ({
+    keys: decryptCertificates.map((own) => ({
       keyId: own.keyId,
       certificate: cachedCertificate(own.certificate),
     })),

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
+import { ALWAYS_APPROVED_ACTIONS, APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
 import { rolesService } from '#node/admin/features/access/roles/roles-service.ts';
@@ -22,7 +22,7 @@ describe('permissions', () => {
   it('have one procedure for each action that can require approval', () => {
     assert.deepEqual(
       ADMIN_PROCEDURES.flatMap(({ approval }) => approval ?? []).sort(),
-      APPROVABLE_ACTIONS.toSorted(),
+      [...APPROVABLE_ACTIONS, ...ALWAYS_APPROVED_ACTIONS].sort(),
     );
   });
 

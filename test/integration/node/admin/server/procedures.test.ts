@@ -105,6 +105,7 @@ describe('the running admin API', () => {
       'certificates',
       'deputies',
       'directory',
+      'ediscovery',
       'mails',
       'organisations',
       'pdf',

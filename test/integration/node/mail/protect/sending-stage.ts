@@ -122,6 +122,7 @@ export async function sendingStage(): Promise<SendingStage> {
     },
     pdfPassword: () => assert.fail('no PDF here'),
     mailbox: () => assert.fail('no webmail here'),
+    findDeliveries: () => assert.fail('no traces here'),
     takeBack: async () => true,
     search: offlineKeySearch(models),
     keepFound: async () => {},

@@ -526,6 +526,7 @@ export function demoPorts(state: DemoState): AdminServices {
     ...demoMachine(NOW, done),
     timeStamps: demoTimeStamps(NOW, done),
     ...demoErasure(NOW, done),
+    ediscovery: { begin: async () => ({ jobId: '' }), decrypt: async () => [], finish: async () => {} },
     backups: demoBackups(NOW, done),
     dkim: demoDkim(NOW, done),
     connectionRules: demoDoor(NOW, done),

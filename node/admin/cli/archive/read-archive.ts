@@ -1,0 +1,82 @@
+/** Reads the messages in eml files, mbox files and folders of them, one at a time. Whatever cannot be read is an entry too. */
+
+import { closeSync, openSync, readdirSync, readFileSync, readSync, realpathSync, statSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { isMbox, type MboxQuoting, mboxMessages } from '#domain/formats/mime/mbox.ts';
+import { MESSAGE_BYTES_MAX } from '#node/admin/features/mail/ediscovery/archive-limits.ts';
+import { failureMessage } from '../core/errors.ts';
+
+const CHUNK_BYTES = 1024 * 1024;
+const TOO_LARGE = `larger than ${MESSAGE_BYTES_MAX / 1024 / 1024} MB`;
+
+export type ArchiveEntry = {
+  readonly source: string;
+  /** Its position in an mbox file, from 1. */
+  readonly number?: number;
+} & (
+  | {
+      readonly message: Buffer;
+      /** The relative path for its copy. No two entries have the same. */
+      readonly name: string;
+    }
+  | { readonly problem: string }
+);
+
+export function* readArchive(paths: readonly string[], quoting: MboxQuoting): Generator<ArchiveEntry> {
+  const names = paths.map((path) => basename(resolve(path)));
+  const isAmbiguous = new Set(names).size < names.length;
+  for (const [i, path] of paths.entries())
+    yield* entriesAt(path, join(isAmbiguous ? String(i + 1) : '', names[i] ?? ''), quoting, []);
+}
+
+function* entriesAt(
+  source: string,
+  name: string,
+  quoting: MboxQuoting,
+  parents: readonly string[],
+): Generator<ArchiveEntry> {
+  try {
+    const stats = statSync(source);
+    if (stats.isDirectory()) {
+      const real = realpathSync(source);
+      if (parents.includes(real)) return yield { source, problem: 'a link to a folder that contains it' };
+      for (const child of readdirSync(source).sort())
+        yield* entriesAt(join(source, child), join(name, child), quoting, [...parents, real]);
+    } else if (!stats.isFile()) {
+      yield { source, problem: 'not a regular file' };
+    } else if (beginsLikeMbox(source)) {
+      let number = 0;
+      for (const message of mboxMessages(chunksOf(source), quoting, MESSAGE_BYTES_MAX)) {
+        number += 1;
+        const file = `${String(number).padStart(6, '0')}.eml`;
+        yield { source, number, ...(message ? { message, name: join(name, file) } : { problem: TOO_LARGE }) };
+      }
+    } else {
+      yield stats.size > MESSAGE_BYTES_MAX
+        ? { source, problem: TOO_LARGE }
+        : { source, message: readFileSync(source), name };
+    }
+  } catch (error) {
+    if (!(error instanceof Error && 'syscall' in error)) throw error;
+    yield { source, problem: failureMessage(error) ?? error.message };
+  }
+}
+
+function beginsLikeMbox(path: string): boolean {
+  const [start] = chunksOf(path);
+  return start !== undefined && isMbox(start);
+}
+
+function* chunksOf(path: string): Generator<Buffer> {
+  const file = openSync(path, 'r');
+  try {
+    for (;;) {
+      const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+      const length = readSync(file, chunk);
+      if (length === 0) return;
+      yield chunk.subarray(0, length);
+    }
+  } finally {
+    closeSync(file);
+  }
+}

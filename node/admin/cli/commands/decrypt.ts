@@ -1,0 +1,183 @@
+/** `sealgate decrypt`: decrypts archived mail for e-discovery. */
+
+import { statSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
+import type { MboxQuoting } from '#domain/formats/mime/mbox.ts';
+import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import type { Api } from '#node/admin/client/api.ts';
+import {
+  BATCH_BYTES_MAX,
+  BATCH_MESSAGES_MAX,
+  inputDigest,
+  MESSAGES_MAX,
+  messageDigest,
+} from '#node/admin/features/mail/ediscovery/archive-limits.ts';
+import { archiveOutput, checkOutputFolder, type EntryResult } from '../archive/archive-output.ts';
+import { type ArchiveEntry, readArchive } from '../archive/read-archive.ts';
+import {
+  type Commands,
+  command,
+  flag,
+  GLOBAL_OPTIONS,
+  need,
+  option,
+  reasonRequired,
+  variadicArg,
+} from '../core/command.ts';
+import { align, plural, printable, singleLines } from '../core/output.ts';
+import { list, oneOf } from '../core/values.ts';
+
+const SOURCE_CHARS_MAX = 500;
+const COMPLETE: readonly string[] = ['decrypted', 'not-encrypted'];
+
+export const commands: Commands = {
+  decrypt: command({
+    summary: 'Decrypt eml files, mbox files and folders of them for e-discovery',
+    details:
+      'The first run requests four-eyes approval for exactly these messages and custodians. Once it is given, repeat the command. ' +
+      'It exits with 1 unless every message was decrypted or was not encrypted.',
+    args: { paths: variadicArg('PATH') },
+    options: {
+      custodians: option(list('ADDRESS'), 'Users whose keys are used'),
+      domainKeys: flag("Also use the keys of the custodians' mail domains"),
+      out: option('DIR', 'New or empty directory for the copies and report.csv'),
+      mboxFormat: option(
+        oneOf(['mboxrd', 'mboxo']),
+        'How mbox files quote lines that begin with "From "',
+        'mboxrd',
+      ),
+      dryRun: flag('Only count the messages and show the digest that the approver sees'),
+      reason: reasonRequired('unless --dry-run is given'),
+      operator: GLOBAL_OPTIONS.operator,
+      operatorPasswordFile: GLOBAL_OPTIONS.operatorPasswordFile,
+    },
+    async run({ api, print }, { paths, custodians, domainKeys, out, mboxFormat, dryRun, reason }) {
+      for (const path of paths) statSync(path);
+      if (dryRun) {
+        const { digests, messages, problems } = surveyOf(paths, mboxFormat);
+        const input = inputDigest(digests);
+        print(
+          { messages, distinct: digests.size, input, problems },
+          singleLines(problems),
+          `${plural(messages, 'message')} (${digests.size} distinct)`,
+          `Input digest: ${input}`,
+        );
+        return problems.length === 0;
+      }
+      const request = {
+        custodians: need(custodians, 'custodians'),
+        domainKeys,
+        reason: need(reason, 'reason'),
+      };
+      const folder = need(out, 'out');
+      checkOutputFolder(folder, paths);
+      const { digests, problems } = surveyOf(paths, mboxFormat);
+      if (digests.size === 0) throw new CommandFailed(singleLines(problems, 'No messages found.').join('\n'));
+      if (digests.size > MESSAGES_MAX)
+        throw new CommandFailed(`A job can have up to ${MESSAGES_MAX} messages. Split the input.`);
+      const { jobId } = await api.ediscovery.begin.mutate({
+        ...request,
+        source: printable(paths.map((path) => basename(resolve(path))).join(', ')).slice(0, SOURCE_CHARS_MAX),
+        digests: Buffer.from([...digests].join(''), 'hex').toString('base64'),
+      });
+      const { report, counts, add } = archiveOutput(folder);
+      let failure = await decryptAll(api, jobId, readArchive(paths, mboxFormat), digests, add);
+      await api.ediscovery.finish.mutate({ jobId }).catch((error: Error) => {
+        failure ??= `The end of the job was not recorded: ${error.message}`;
+      });
+      print(
+        { counts, report, failure },
+        align(Object.entries(counts).map(([outcome, count]) => [outcome, String(count)])),
+        `Report: ${report}`,
+        failure,
+      );
+      return failure === null && Object.keys(counts).every((outcome) => COMPLETE.includes(outcome));
+    },
+  }),
+};
+
+function surveyOf(paths: readonly string[], quoting: MboxQuoting) {
+  const digests = new Set<string>();
+  const problems: string[] = [];
+  let messages = 0;
+  for (const entry of readArchive(paths, quoting)) {
+    if ('problem' in entry) {
+      problems.push(`${entry.source}${entry.number ? `, message ${entry.number}` : ''}: ${entry.problem}`);
+    } else {
+      digests.add(messageDigest(entry.message));
+      messages += 1;
+    }
+  }
+  return { digests, messages, problems };
+}
+
+/** Reports every entry, even after the gateway has stopped responding. Returns why the job is incomplete, or null. */
+async function decryptAll(
+  api: Api,
+  jobId: string,
+  entries: Iterable<ArchiveEntry>,
+  approved: ReadonlySet<string>,
+  add: (entry: ArchiveEntry, result: EntryResult) => void,
+): Promise<string | null> {
+  const missing = new Set(approved);
+  let failure: string | null = null;
+  for (const batch of batchesOf(entries)) {
+    const messages = batch.flatMap((entry) => ('message' in entry ? [entry.message] : []));
+    for (const message of messages) missing.delete(messageDigest(message));
+    let results: EntryResult[] = [];
+    for (const entry of batch) {
+      if ('problem' in entry) {
+        add(entry, { outcome: 'unreadable', notes: [entry.problem], base64: null });
+        continue;
+      }
+      try {
+        if (results.length === 0 && failure === null) results = await decryptSome(api, jobId, messages);
+      } catch (error) {
+        if (!(error instanceof CommandFailed)) throw error;
+        failure = error.message;
+      }
+      messages.shift();
+      add(entry, results.shift() ?? { outcome: 'not-processed', notes: [], base64: null });
+    }
+  }
+  return (
+    failure ??
+    (missing.size > 0
+      ? `${plural(missing.size, 'message')} disappeared from the input during the job.`
+      : null)
+  );
+}
+
+/** A message that is larger than a request has a batch of its own. */
+function* batchesOf(entries: Iterable<ArchiveEntry>): Generator<ArchiveEntry[]> {
+  let batch: ArchiveEntry[] = [];
+  let batchBytes = 0;
+  for (const entry of entries) {
+    const sizeBytes = 'message' in entry ? entry.message.length : 0;
+    if (batch.length >= BATCH_MESSAGES_MAX || batchBytes + sizeBytes > BATCH_BYTES_MAX) {
+      yield batch;
+      [batch, batchBytes] = [[], 0];
+    }
+    batch.push(entry);
+    batchBytes += sizeBytes;
+  }
+  yield batch;
+}
+
+/** Returns the results of at least the first message. */
+async function decryptSome(
+  api: Api,
+  jobId: string,
+  [first, ...others]: readonly Buffer[],
+): Promise<EntryResult[]> {
+  const send = (messages: readonly Buffer[], continues: boolean): Promise<EntryResult[]> =>
+    api.ediscovery.decrypt.mutate({
+      jobId,
+      messages: messages.map((message) => message.toString('base64')),
+      continues,
+    });
+  let rest = first ?? Buffer.alloc(0);
+  for (; rest.length > BATCH_BYTES_MAX; rest = rest.subarray(BATCH_BYTES_MAX))
+    await send([rest.subarray(0, BATCH_BYTES_MAX)], true);
+  return send([rest, ...others], false);
+}

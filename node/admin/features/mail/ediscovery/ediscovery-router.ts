@@ -1,0 +1,45 @@
+/** Procedures for `sealgate decrypt`. */
+
+import { z } from 'zod';
+import { actorOf, change, forwardTo, line, reason, router } from '#node/admin/server/api/trpc.ts';
+import { BATCH_MESSAGES_MAX, DIGEST_BYTES, MESSAGES_MAX } from './archive-limits.ts';
+
+const CUSTODIANS_MAX = 100; // The approver has to read the list.
+
+const ediscovery = {
+  access: 'ediscovery',
+  scope: 'organisation',
+  discloses: { recordedAs: 'DataExported' },
+  tokens: false,
+} as const;
+
+const jobId = z.uuid();
+
+export const ediscoveryRouter = router({
+  begin: change({ ...ediscovery, dangerous: true, approval: 'decrypt-archive' })
+    .input(
+      z.strictObject({
+        custodians: z.array(line(320)).min(1).max(CUSTODIANS_MAX),
+        domainKeys: z.boolean().default(false),
+        source: line(500),
+        digests: z.string().max(Math.ceil((MESSAGES_MAX * DIGEST_BYTES) / 3) * 4),
+        reason,
+      }),
+    )
+    .mutation(forwardTo((services) => services.ediscovery.begin)),
+
+  /** With `continues`, `messages` holds the beginning of one message, and the next call has more of it. */
+  decrypt: change(ediscovery)
+    .input(
+      z.strictObject({
+        jobId,
+        messages: z.array(z.string()).min(1).max(BATCH_MESSAGES_MAX),
+        continues: z.boolean().default(false),
+      }),
+    )
+    .mutation(({ ctx, input }) => ctx.services.ediscovery.decrypt(input, actorOf(ctx, ''))),
+
+  finish: change(ediscovery)
+    .input(z.strictObject({ jobId }))
+    .mutation(({ ctx, input }) => ctx.services.ediscovery.finish(input, actorOf(ctx, ''))),
+});

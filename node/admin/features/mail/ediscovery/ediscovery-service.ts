@@ -1,0 +1,197 @@
+/**
+ * Decrypts archived mail for e-discovery (docs/guides/decrypt-later.md).
+ *
+ * A second operator approves a job: whose keys are used, and the digest of every message. Nothing else is decrypted. Jobs are kept
+ * in memory, so a restart ends them. This process only hashes the messages; `protect` parses them.
+ */
+
+import { randomUUID } from 'node:crypto';
+import { setTimeout as wait } from 'node:timers/promises';
+import { domainOf } from '#domain/formats/address/address.ts';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
+import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
+import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { type ArchiveCalls, decryptThrough } from '#node/mail/protect/archive/archive-calls.ts';
+import type {
+  ArchivedMessageFacts,
+  ArchiveJob,
+  ArchiveResult,
+} from '#node/mail/protect/pipeline/later/archived-message.ts';
+import { addressesOfUser, keysOfAddresses } from '#node/mail/protect/requests/entitled-keys.ts';
+import { DIGEST_BYTES, inputDigest, MESSAGE_BYTES_MAX, messageDigest } from './archive-limits.ts';
+
+const IDLE_MS = HOUR_MS;
+/** A response ends with the message that exceeds this. */
+const RESPONSE_BYTES = 32 * 1024 * 1024;
+/** Long enough for a process to restart, which must not cost the job its approval. */
+const RETRIES_MAX = 30;
+const RETRY_MS = 1000;
+
+export interface EdiscoveryRequest {
+  readonly custodians: readonly string[];
+  readonly domainKeys: boolean;
+  /** The requester's description of the input, such as file names. */
+  readonly source: string;
+  /** The SHA-256 digests of the messages, concatenated, in base64. */
+  readonly digests: string;
+}
+
+export interface ArchivedMessageResult extends Omit<ArchivedMessageFacts, 'outcome'> {
+  /** `not-approved`: the message is not among those that were approved. */
+  readonly outcome: ArchivedMessageFacts['outcome'] | 'not-approved';
+  /** The decrypted message; null if nothing was decrypted. */
+  readonly base64: string | null;
+}
+
+interface Job extends Omit<ArchiveJob, 'archived'> {
+  readonly by: Actor;
+  readonly input: string;
+  readonly digests: ReadonlySet<string>;
+  readonly counts: Map<ArchivedMessageResult['outcome'], number>;
+  /** The beginning of a message that is larger than one request. */
+  readonly uploaded: Buffer[];
+  usedAtMs: number;
+}
+
+export function ediscoveryService(deps: ServiceDeps & { readonly archive: ArchiveCalls }) {
+  const jobs = new Map<string, Job>();
+  let last: Promise<unknown> = Promise.resolve();
+
+  function dropIdleJobs(): void {
+    for (const [id, { usedAtMs }] of jobs) if (deps.nowMs() - usedAtMs > IDLE_MS) jobs.delete(id);
+  }
+
+  function jobOf(jobId: string, { actor }: Actor): Job {
+    dropIdleJobs();
+    const job = jobs.get(jobId);
+    if (job?.by.actor !== actor)
+      throw new AdminRefusal(
+        'unknown',
+        'This job has ended, or the gateway has restarted. Request a new approval.',
+      );
+    job.usedAtMs = deps.nowMs();
+    return job;
+  }
+
+  async function withRetries(job: ArchiveJob): Promise<ArchiveResult> {
+    for (let retries = 0; ; retries++) {
+      try {
+        return await decryptThrough(deps.archive, job, MESSAGE_BYTES_MAX);
+      } catch (error) {
+        const { code } = error as { code?: string };
+        if (retries >= RETRIES_MAX || (code !== 'unavailable' && code !== 'disconnected'))
+          throwRefusal(error as Error);
+        await wait(RETRY_MS);
+      }
+    }
+  }
+
+  async function decryptOne(
+    { digests, recipient, keys }: Job,
+    archived: Buffer,
+  ): Promise<ArchivedMessageResult> {
+    if (!digests.has(messageDigest(archived)))
+      return { outcome: 'not-approved', notes: ['changed since the job began'], base64: null };
+    const next = last.then(() => withRetries({ archived, recipient, keys }));
+    last = next.catch(() => {});
+    const { facts, decrypted } = await next;
+    return { ...facts, base64: decrypted && Buffer.from(decrypted).toString('base64') };
+  }
+
+  const record = (what: string, about: string, by: Actor): Promise<void> =>
+    recordDisclosure(deps, { type: 'DataExported', what, about }, by);
+
+  return {
+    async begin(
+      { custodians, domainKeys, source, digests: list }: EdiscoveryRequest,
+      by: Actor,
+    ): Promise<{ jobId: string }> {
+      const digests = digestsIn(Buffer.from(list, 'base64'));
+      const keysOf = (names: readonly string[]) =>
+        keysOfAddresses(deps.models, names, domainKeys ? names : []);
+      const addresses = custodians.map(addressOf).flatMap((custodian) => {
+        const names = addressesOfUser(deps.models, custodian);
+        const { decryptCertificates, decryptOpenPgp } = keysOf(names);
+        if (decryptCertificates.length + decryptOpenPgp.length > 0) return names;
+        throw new AdminRefusal(
+          'unknown',
+          `The gateway has no ${domainKeys ? '' : 'personal '}key for ${custodian}.`,
+        );
+      });
+      const names = [...new Set(addresses)].sort();
+      const input = inputDigest(digests);
+      const about = {
+        custodians: names.join(', '),
+        ...(domainKeys && { domainKeys: [...new Set(names.map(domainOf))].join(', ') }),
+        source,
+        mails: String(digests.size),
+        input,
+      };
+      return withApproval(deps, { act: 'decrypt-archive', about }, by, async () => {
+        const keys = `keys of ${about.custodians}${domainKeys ? ' and of their domains' : ''}`;
+        await record('ediscovery.begin', `input ${input}; messages: ${digests.size}; ${keys}`, by);
+        dropIdleJobs();
+        const jobId = randomUUID();
+        const [recipient = ''] = names;
+        jobs.set(jobId, {
+          by,
+          input,
+          digests,
+          recipient,
+          keys: keysOf(names),
+          counts: new Map(),
+          uploaded: [],
+          usedAtMs: deps.nowMs(),
+        });
+        return { jobId };
+      });
+    },
+
+    /** Returns the results in order. If there are fewer than messages, the caller sends the others again. */
+    async decrypt(
+      { jobId, messages, continues }: { jobId: string; messages: readonly string[]; continues: boolean },
+      by: Actor,
+    ): Promise<ArchivedMessageResult[]> {
+      const job = jobOf(jobId, by);
+      const results: ArchivedMessageResult[] = [];
+      let responseBytes = 0;
+      for (const base64 of messages) {
+        job.uploaded.push(Buffer.from(base64, 'base64'));
+        if (job.uploaded.reduce((sum, { length }) => sum + length, 0) > MESSAGE_BYTES_MAX) {
+          job.uploaded.length = 0;
+          throw new AdminRefusal('malformed', 'The message is too large.');
+        }
+        if (continues) continue;
+        const result = await decryptOne(job, Buffer.concat(job.uploaded.splice(0)));
+        results.push(result);
+        job.counts.set(result.outcome, (job.counts.get(result.outcome) ?? 0) + 1);
+        job.usedAtMs = deps.nowMs();
+        responseBytes += result.base64?.length ?? 0;
+        if (responseBytes > RESPONSE_BYTES) break;
+      }
+      return results;
+    },
+
+    async finish({ jobId }: { jobId: string }, by: Actor): Promise<void> {
+      const job = jobOf(jobId, by);
+      jobs.delete(jobId);
+      const counts = [...job.counts].map(([outcome, count]) => `${outcome}: ${count}`);
+      await record('ediscovery.finish', [`input ${job.input}`, ...counts].join('; '), {
+        ...by,
+        reason: job.by.reason,
+      });
+    },
+  };
+}
+
+function digestsIn(list: Buffer): Set<string> {
+  if (list.length === 0 || list.length % DIGEST_BYTES !== 0)
+    throw new AdminRefusal('malformed', 'This is not a list of SHA-256 digests.');
+  const digests = new Set<string>();
+  for (let at = 0; at < list.length; at += DIGEST_BYTES)
+    digests.add(list.toString('hex', at, at + DIGEST_BYTES));
+  return digests;
+}

@@ -1,0 +1,60 @@
+/** Tells `protect` who received some encrypted data from outside, so that it can decide whether a user may use a domain key. */
+
+import type { Layout } from '#node/platform/config/layout.ts';
+import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import type { Deliveries } from '#node/storage/trace/deliveries.ts';
+import { spoolIdOfTimeKey } from './build-trace.ts';
+import type { GatewayResponse, QueryGateways } from './cluster-traces.ts';
+import { ROWS_MAX } from './trace-query.ts';
+
+/** A message to a large list may arrive in a transaction for each recipient. */
+const PAGES_MAX = 20;
+
+/** Includes replicas, so that the traces of a failed or removed gateway count too. */
+export async function findDeliveries(queryGateways: QueryGateways, ciphertext: string): Promise<Deliveries> {
+  const deliveries: Deliveries['deliveries'][number][] = [];
+  let isComplete = true;
+  const sourcesOf = (responses: readonly GatewayResponse[]) => {
+    isComplete &&= responses.every(({ sources }) => sources !== null);
+    return responses.flatMap(({ sources }) => sources ?? []);
+  };
+  let before: string | null = null;
+  for (let page = 0; page < PAGES_MAX; page++) {
+    const found = sourcesOf(
+      await queryGateways({ ask: 'find', search: ciphertext, state: null, before, limit: ROWS_MAX }),
+    );
+    const all = [...new Set(found.flatMap(({ moments }) => moments.map(spoolIdOfTimeKey)))];
+    for (let at = 0; at < all.length; at += ROWS_MAX) {
+      const sources = sourcesOf(
+        await queryGateways({ ask: 'parts', spoolIds: all.slice(at, at + ROWS_MAX) }),
+      );
+      for (const { decided } of sources.flatMap(({ mails }) => mails.map(({ parts }) => parts))) {
+        // The search also matches a Message-ID, which the sender chooses.
+        if (!decided?.ciphertexts?.includes(ciphertext)) continue;
+        for (const { recipient, copies, atMs = decided.atMs } of decided.recipients)
+          if (copies.some(({ deliverTo }) => deliverTo === recipient)) deliveries.push({ recipient, atMs });
+      }
+    }
+    before =
+      found
+        .flatMap(({ next }) => next ?? [])
+        .sort()
+        .at(-1) ?? null;
+    if (before === null) return { deliveries, isComplete };
+  }
+  return { deliveries, isComplete: false };
+}
+
+export function serveDeliveries(layout: Layout, queryGateways: QueryGateways, log: Log): Promise<IpcServer> {
+  return ipcServer(layout.deliveriesSocket, {
+    calls: {
+      find({ ciphertext }: { ciphertext: string }): Promise<Deliveries> {
+        if (!/^[0-9a-f]{64}$/.test(ciphertext))
+          throw Object.assign(new Error('not a digest'), { code: 'malformed' });
+        return findDeliveries(queryGateways, ciphertext);
+      },
+    },
+    onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
+  });
+}

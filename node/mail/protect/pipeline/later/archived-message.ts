@@ -1,0 +1,119 @@
+/** The worker's job for `sealgate decrypt`: decrypts one archived message. No rule applies, and nothing is sent or traced. */
+
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import type { SignatureProblem, Verdict } from '#domain/mail/verdict.ts';
+import { WEAK_CIPHERS } from '#domain/policy/rule-set.ts';
+import { entityOf, type MailContent } from '../content/content.ts';
+import { protectedPart } from '../content/protected-part.ts';
+import type { DecryptKeys, PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
+import type { UnwrapPorts } from '../decrypt/layer.ts';
+import { type DecryptionOutcome, decryptOldMessage, hasPlaintext } from './decrypt-old-message.ts';
+import { forwardedItems } from './forwarded-items.ts';
+import { savedMessage } from './saved-message.ts';
+
+const FIELD_CHARS_MAX = 300;
+const DEPTH_MAX = 10;
+/** A file without any of these is not a message, even if its first line has a colon. */
+const MESSAGE_FIELD = /^(?:from|date|message-id|received|subject|content-type)$/;
+
+export interface ArchiveJob {
+  readonly archived: Uint8Array;
+  /** One of the custodians. */
+  readonly recipient: string;
+  readonly keys: DecryptKeys;
+}
+
+export interface ArchivedMessageFacts {
+  /** `unreadable`: not a message, or beyond the limits of the parser. */
+  readonly outcome: DecryptionOutcome | 'unreadable';
+  readonly messageId?: string;
+  readonly from?: string;
+  readonly date?: string;
+  /** As of now, not as of the message's date. */
+  readonly signature?: Verdict['signature'];
+  readonly signatureProblem?: SignatureProblem;
+  readonly signer?: string;
+  /** What was changed besides decrypting, and why something was not decrypted. */
+  readonly notes: readonly string[];
+}
+
+export interface ArchiveResult {
+  readonly facts: ArchivedMessageFacts;
+  /** Null if nothing was decrypted. */
+  readonly decrypted: Uint8Array | null;
+}
+
+export async function decryptArchived(
+  { archived, recipient, keys }: ArchiveJob,
+  requestFacts: RequestFacts<PolicySnapshot>,
+  ports: UnwrapPorts,
+): Promise<ArchiveResult> {
+  const content = entityOf(savedMessage(archived));
+  if (!content?.entity.header.fields.some(({ key }) => MESSAGE_FIELD.test(key))) {
+    const note = content ? 'not an email message' : 'its MIME structure exceeds the limits';
+    return { facts: { outcome: 'unreadable', notes: [note] }, decrypted: null };
+  }
+  const { version, outcome } = await decryptOldMessage(
+    {
+      content,
+      recipient,
+      header: spoolHeaderOf(content.octets.sizeBytes),
+      keysFor: async () => keys,
+      // Old mail uses old ciphers, and evidence is converted as little as possible.
+      policy: { weakCiphers: WEAK_CIPHERS, unpackWinmail: 'never' },
+    },
+    requestFacts,
+    ports,
+  );
+  const { signature, problem, signer, layers, left = [] } = version.verdict;
+  const field = (key: string): string =>
+    cleanLine(firstValue(content.entity.header, key) ?? '').slice(0, FIELD_CHARS_MAX);
+  const isDecrypted = hasPlaintext(outcome);
+  const hasOverlooked =
+    (outcome === 'decrypted' || outcome === 'not-encrypted') && enclosesCiphertext(version, 0);
+  const notes = [
+    hasOverlooked && 'quoted text, an attached file or winmail.dat is still encrypted',
+    ...layers.flatMap((layer) => (layer.kind === 'encrypted' ? [layer.reason, layer.unknownMethod] : [])),
+    ...left.map(({ what, why }) => `a part is still ${what} (${why})`),
+    isDecrypted && version.disarmed && 'HTML disarmed; the original HTML is attached',
+    isDecrypted && version.signatureRemoved && 'signed content converted; the original is attached',
+  ].filter((note) => typeof note === 'string');
+  return {
+    facts: {
+      outcome: hasOverlooked ? (isDecrypted ? 'partly-decrypted' : 'failed') : outcome,
+      messageId: field('message-id'),
+      from: field('from'),
+      date: field('date'),
+      signature,
+      ...(problem && { signatureProblem: problem }),
+      ...(signer && { signer: signer.addresses[0] ?? signer.name }),
+      notes: [...new Set(notes)],
+    },
+    decrypted: isDecrypted ? gather(version.octets.chunks()) : null,
+  };
+}
+
+/** Finds what is not decrypted in place and so has no verdict, such as quoted armour or an encoded eml file. */
+const enclosesCiphertext = (content: MailContent, depth: number): boolean =>
+  forwardedItems(content).some(({ kind, octets }) => {
+    const item = entityOf(octets);
+    if (item === null) return false;
+    return kind === 'part'
+      ? protectedPart(item)?.what === 'encrypted'
+      : depth < DEPTH_MAX && enclosesCiphertext(item, depth + 1);
+  });
+
+const spoolHeaderOf = (sizeBytes: number): SpoolHeader => ({
+  v: 1,
+  spoolId: 'archive',
+  envelope: { sender: null, recipients: [], body: '8BITMIME', smtpUtf8: false, requireTls: false, dsn: {} },
+  session: {
+    ...{ sessionId: 'archive', listener: '', zone: 'outside', peerAddress: '', peerPort: 0, localPort: 0 },
+    ...{ helo: '', esmtp: true, tls: null, authenticatedAs: null, receivedAtMs: Date.now() },
+  },
+  sizeBytes,
+  messageIdMade: null,
+});

@@ -1,0 +1,90 @@
+/** Decrypts a message long after it arrived, with the stages that incoming mail passes. */
+
+import { parseFrom } from '#domain/formats/address/address-list.ts';
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import type { OpenedMail, Version } from '#domain/mail/stages.ts';
+import type { Verdict } from '#domain/mail/verdict.ts';
+import { classify } from '../classify/gather-facts.ts';
+import type { MailContent } from '../content/content.ts';
+import type { CallMain, PolicyContext, PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
+import { type OpenPolicy, openMail } from '../decrypt/decrypt.ts';
+import type { KeysFor, UnwrapPorts } from '../decrypt/layer.ts';
+
+export interface OldMessage {
+  readonly content: MailContent;
+  /** Whose incoming mail it is. */
+  readonly recipient: string;
+  /** The request's spool header. The envelope is replaced, and the session counts as external. */
+  readonly header: SpoolHeader;
+  readonly keysFor: KeysFor;
+  /** Defaults to the recipient's rule set. */
+  readonly policy?: OpenPolicy;
+}
+
+export type DecryptionOutcome =
+  | 'decrypted'
+  | 'partly-decrypted'
+  | 'not-encrypted'
+  | 'no-key'
+  | 'weak-cipher'
+  /** Damaged, or in a form that is not supported. */
+  | 'failed';
+
+export interface DecryptedMessage extends PolicyContext<PolicySnapshot> {
+  readonly mail: OpenedMail;
+  readonly version: Version;
+  readonly outcome: DecryptionOutcome;
+}
+
+export async function decryptOldMessage(
+  { content, recipient, header, keysFor, policy }: OldMessage,
+  requestFacts: RequestFacts<PolicySnapshot>,
+  ports: UnwrapPorts,
+): Promise<DecryptedMessage> {
+  const from = parseFrom(content.entity.header.fields);
+  const { cloud: _cloud, provenBy: _provenBy, ...session } = header.session;
+  const incoming: SpoolHeader = {
+    ...header,
+    envelope: {
+      ...header.envelope,
+      sender: from.ok ? from.address.text : null,
+      recipients: [{ address: recipient, notify: ['NEVER'] }],
+      dsn: {},
+    },
+    session: { ...session, zone: 'outside', authenticatedAs: null },
+  };
+  const context = await classify({ ...content, header: incoming }, requestFacts, (addresses) =>
+    ports.callMain('people', { addresses }),
+  );
+  // The keys of a mail domain that has since been removed still decrypt.
+  const recipients = context.facts.recipients.flatMap((item) =>
+    item.address === recipient ? { ...item, isOurs: true } : [],
+  );
+  const mail = await openMail(
+    context.mail,
+    { ...context.facts, recipients },
+    () => policy ?? context.policyOf(recipient).book.book,
+    { ...ports, callMain: withoutLearning(ports.callMain) },
+    keysFor,
+  );
+  const version = mail.versions.get(recipient);
+  if (!version) throw new Error('no facts for a recipient');
+  return { ...context, mail, version, outcome: outcomeOf(version.verdict) };
+}
+
+/** An old message must not bring back a sender's old keys or algorithms. */
+const withoutLearning = (callMain: CallMain): CallMain =>
+  (async (request, params) =>
+    request === 'announced' || request === 'sentKey' ? null : callMain(request, params)) as CallMain;
+
+function outcomeOf({ layers, encryption }: Verdict): DecryptionOutcome {
+  if (encryption === 'none') return 'not-encrypted';
+  if (encryption === 'opened') return 'decrypted';
+  const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
+  if (encrypted.some(({ outcome }) => outcome === 'opened')) return 'partly-decrypted';
+  if (encrypted.some(({ reason }) => reason === 'weak-cipher')) return 'weak-cipher';
+  return encrypted.some(({ outcome }) => outcome === 'no-key') ? 'no-key' : 'failed';
+}
+
+export const hasPlaintext = (outcome: DecryptionOutcome): boolean =>
+  outcome === 'decrypted' || outcome === 'partly-decrypted';

@@ -1,0 +1,229 @@
+/**
+ * Answers a message to the decrypt address (docs/guides/decrypt-later.md).
+ *
+ * An internal sender can be forged, so the sender only selects a user: that user's keys are tried, and that user's mailbox gets
+ * the results and the reply. A forger learns nothing, not even whether decryption succeeded.
+ */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { firstValue, type Header } from '#domain/formats/mime/header.ts';
+import { cleanLine } from '#domain/formats/mime/subject.ts';
+import { isRewrittenSender } from '#domain/mail/author.ts';
+import { addressesIn } from '#domain/mail/author-claim.ts';
+import { buildNotice, isAutomatic, NOTICE_HEADER, ownerOf, reportDomain } from '#domain/mail/notice.ts';
+import type { OutgoingNotice, ParsedMail } from '#domain/mail/stages.ts';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { formatReason, type Reason, reason } from '#domain/policy/reasons.ts';
+import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { type Classified, classify } from '../classify/gather-facts.ts';
+import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import type { MailReport, RecipientReport } from '../contracts/report.ts';
+import type { PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
+import { enqueueMail } from '../enqueue/enqueue.ts';
+import { type DecryptedItem, decryptItems, ITEMS_MAX } from './decrypt-items.ts';
+import { hasPlaintext } from './decrypt-old-message.ts';
+import { DECRYPT_MARK, type OwnerCopy, ownerCopy } from './owner-copy.ts';
+
+const LABEL_CHARS_MAX = 100;
+
+type Request = Classified<PolicySnapshot>;
+
+interface ItemResult extends Omit<DecryptedItem, 'outcome'> {
+  readonly outcome: DecryptedItem['outcome'] | 'refused';
+  readonly copy: OwnerCopy | null;
+}
+
+/** What happens to the request. */
+interface Answer extends Pick<RecipientPlan, 'end' | 'reasons' | 'rule'> {
+  readonly results: readonly ItemResult[];
+  readonly notices: readonly OutgoingNotice[];
+}
+
+/**
+ * Decrypts, and returns the function that queues the answer. Nothing has been sent if this throws because it has to wait.
+ * The envelope of `parsed` has the decrypt address as its only recipient.
+ */
+export async function prepareAnswer(
+  parsed: ParsedMail,
+  requestFacts: RequestFacts<PolicySnapshot>,
+  ports: PipelinePorts,
+): Promise<(isRetry: boolean) => Promise<MailReport>> {
+  const { request, owner } = await identifyOwner(parsed, requestFacts, ports);
+  const answer = await answerOf(parsed, request, owner, requestFacts, ports);
+  return (isRetry) => enqueueAnswer(parsed, request, answer, isRetry, ports);
+}
+
+async function enqueueAnswer(
+  { header, entity, octets }: ParsedMail,
+  request: Request,
+  answer: Answer,
+  isRetry: boolean,
+  ports: PipelinePorts,
+): Promise<MailReport> {
+  const { facts, policy } = request;
+  const { end, rule, reasons, results, notices } = answer;
+  const copies: RecipientReport['copies'][number][] = [];
+  for (const { copy } of end.kind === 'delivered' ? results : []) {
+    if (copy?.kind !== 'ready') continue;
+    const { recipients } = await enqueueMail(copy.mail, false, ports);
+    copies.push(...recipients.flatMap((recipient) => recipient.copies));
+  }
+  const { recipients } = header.envelope;
+  const why = end.kind === 'hold' && {
+    reason: end.reason,
+    waitsFor: [],
+    ...(end.byRule && rule && { rule }),
+  };
+  const queued = await enqueueMail(
+    {
+      ...request.mail,
+      header,
+      versions: new Map(),
+      plans: recipients.map(({ address }) => ({ recipient: address, rule, copies: [], end, reasons })),
+      outgoing: [],
+      returned: [],
+      held: why ? recipients.map((recipient) => ({ recipient, ...why })) : [],
+      notices,
+      stranger: null,
+      domainOwners: facts.domainOwners,
+      cloud: facts.cloud,
+    },
+    isRetry,
+    ports,
+  );
+  return {
+    spoolId: header.spoolId,
+    messageId: firstValue(entity.header, 'message-id') ?? '',
+    sender: header.envelope.sender,
+    sizeBytes: octets.sizeBytes,
+    position: facts.position,
+    ruleBookPosition: policy.position,
+    verdict: (results.find(({ copy }) => !copy) ?? results[0])?.message?.version.verdict ?? NO_PROTECTION,
+    recipients: queued.recipients.map((recipient) => ({ ...recipient, copies })),
+    ...(queued.reports.length > 0 && { reports: queued.reports }),
+    stages: [],
+  };
+}
+
+/** The owner is the envelope sender or, if a mail server kept the original one when redirecting, the user in Resent-From. */
+async function identifyOwner(
+  parsed: ParsedMail,
+  requestFacts: RequestFacts<PolicySnapshot>,
+  { callMain }: PipelinePorts,
+): Promise<{ readonly request: Request; readonly owner: string | null }> {
+  const { envelope, session } = parsed.header;
+  const classifyAs = (sender: string | null): Promise<Request> =>
+    classify(
+      { ...parsed, header: { ...parsed.header, envelope: { ...envelope, sender } } },
+      requestFacts,
+      (addresses) => callMain('people', { addresses }),
+    );
+  const [resentFrom = null] = addressesIn(parsed.entity.header, ['resent-from']);
+  for (const owner of session.zone === 'inside' ? [envelope.sender, resentFrom] : []) {
+    if (owner === null || isRewrittenSender(owner) || domainOfKeys(owner) !== null) continue;
+    if (envelope.recipients.some(({ address }) => addressKey(address) === addressKey(owner))) continue;
+    const request = await classifyAs(owner);
+    if (request.facts.sender?.isOurs) return { request, owner };
+  }
+  return { request: await classifyAs(envelope.sender), owner: null };
+}
+
+/** A resent message keeps the Auto-Submitted field of the original. */
+const isAutomaticRequest = (sender: string | null, header: Header): boolean =>
+  sender === null ||
+  firstValue(header, NOTICE_HEADER.toLowerCase()) !== null ||
+  (isAutomatic(header) && firstValue(header, 'resent-from') === null);
+
+async function answerOf(
+  { header, entity }: ParsedMail,
+  request: Request,
+  owner: string | null,
+  requestFacts: RequestFacts<PolicySnapshot>,
+  ports: PipelinePorts,
+): Promise<Answer> {
+  const unanswered = { rule: null, results: [], notices: [] };
+  if (header.session.zone === 'inside' && isAutomaticRequest(header.envelope.sender, entity.header))
+    return { ...unanswered, end: { kind: 'deleted' }, reasons: [reason('decrypt.automatic')] };
+  if (owner === null) {
+    const why = reason('decrypt.notFromUser');
+    return { ...unanswered, end: { kind: 'hold', reason: formatReason(why) }, reasons: [why] };
+  }
+  const address = ports.settings.decryptAddress ?? '';
+  const { items, isCut } = await decryptItems({ mail: request.mail, owner, address }, requestFacts, ports);
+  const results: ItemResult[] = [];
+  for (const [number, item] of items.entries()) {
+    const { message } = item;
+    const copy =
+      message && hasPlaintext(message.outcome) ? await ownerCopy(message, owner, number, ports) : null;
+    results.push({ ...item, copy, outcome: copy?.kind === 'refused' ? 'refused' : item.outcome });
+  }
+  const reasons: Reason[] = [reason('decrypt.requested', { owner })];
+  const t = noticeTexts(request.facts.senderLanguage ?? 'en');
+
+  // The request is quarantined as a whole, so that releasing it delivers nothing twice.
+  const held = results.map(({ copy }) => copy).find((copy) => copy?.kind === 'hold');
+  if (held) {
+    const { rule } = held;
+    return {
+      end: { kind: 'hold', reason: held.reason, ...(held.byRule && { byRule: true }) },
+      rule,
+      reasons: rule === null ? reasons : [...reasons, reason('step.rule', { rule })],
+      results,
+      notices: await replyTo(owner, 'held', [t('decrypt.held')], request, ports),
+    };
+  }
+
+  for (const [i, { outcome, copy }] of results.entries()) {
+    reasons.push(reason('decrypt.item', { number: i + 1, outcome: reason(`decrypt.outcome.${outcome}`) }));
+    if (copy?.rule) reasons.push(reason('step.rule', { rule: copy.rule }));
+  }
+  if (results.length === 0) reasons.push(reason('decrypt.nothingFound'));
+  if (isCut) reasons.push(reason('decrypt.tooMany', { limit: ITEMS_MAX }));
+  const lines = results.map(({ label, outcome }, i) => {
+    const name = cleanLine(label).slice(0, LABEL_CHARS_MAX) || t('decrypt.unnamed');
+    return `${i + 1}. ${name}\n${t(`decrypt.outcome.${outcome}`)}`;
+  });
+  const paragraphs = [
+    ...(lines.length > 0 ? [t('decrypt.intro'), ...lines] : [t('decrypt.nothingFound')]),
+    ...(isCut ? [t('decrypt.tooMany', { limit: ITEMS_MAX })] : []),
+  ];
+  const isComplete = !isCut && results.length > 0 && results.every(({ outcome }) => outcome === 'decrypted');
+  return {
+    end: { kind: results.some(({ copy }) => copy?.kind === 'ready') ? 'delivered' : 'deleted' },
+    rule: null,
+    reasons,
+    results,
+    notices: isComplete ? [] : await replyTo(owner, 'results', paragraphs, request, ports),
+  };
+}
+
+/** Limited like the alerts of a rule, which also ends a loop through a mailbox that forwards everything. */
+async function replyTo(
+  to: string,
+  kind: 'held' | 'results',
+  paragraphs: readonly string[],
+  { mail, facts }: Request,
+  ports: PipelinePorts,
+): Promise<OutgoingNotice[]> {
+  const quota = await ports.callMain('alertTurn', { to: addressKey(to), rules: '\ndecrypt requests' });
+  if (quota.kind === 'silent') return [];
+  const t = noticeTexts(facts.senderLanguage ?? 'en');
+  const key = `decrypt ${kind}`;
+  const pieces = buildNotice({
+    from: `MAILER-DAEMON@${reportDomain(to, ports.settings.hostname, ownerOf(to, facts.domainOwners))}`,
+    fromName: t('sender.fromName'),
+    to,
+    subject: t('decrypt.subject'),
+    text: [...paragraphs, ...(quota.kind === 'pause' ? [t('decrypt.pause')] : []), t('sender.closing')].join(
+      '\n\n',
+    ),
+    nowMs: Date.now(),
+    messageId: noticeId(mail, [key, to], ports),
+    kind: 'auto-replied',
+    original: mail.entity.header,
+    mark: DECRYPT_MARK,
+  });
+  return [{ key, kind: 'notice', sender: null, to, zone: 'inside', pieces }];
+}

@@ -1,0 +1,116 @@
+/**
+ * Prepares a message that was decrypted on request for delivery to the owner of the key, and to nobody else.
+ *
+ * The rules for incoming mail decide whether the owner gets it. Their other copies, alerts and bounces are dropped. The copy has
+ * the null sender, so no server can return it.
+ */
+
+import { dateText, firstValue, structuredField } from '#domain/formats/mime/header.ts';
+import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { isContentField } from '#domain/formats/mime/split-header.ts';
+import { asciiBytes } from '#domain/formats/mime/text.ts';
+import { terminatedField } from '#domain/formats/mime/tidy-field.ts';
+import { FROM_OUTSIDE } from '#domain/mail/author.ts';
+import { NOTICE_HEADER } from '#domain/mail/notice.ts';
+import type { OpenedMail, ProtectedMail, Version } from '#domain/mail/stages.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
+import { entityOf, withContent } from '../content/content.ts';
+import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
+import { planMail } from '../plan/decide.ts';
+import { waitForDirectory } from '../plan/pending-lookups.ts';
+import { protectMail } from '../protect/protect.ts';
+import { rewriteMail } from '../rewrite/rewrite.ts';
+import type { DecryptedMessage } from './decrypt-old-message.ts';
+
+/** The value of NOTICE_HEADER in results and replies, which are never taken for requests. */
+export const DECRYPT_MARK = 'decrypt';
+
+/** Above the numbers of the copies that other recipients of the request get. */
+const FIRST_INDEX = 100_000;
+
+/**
+ * The fields that a reader sees. The rest described the first delivery: Delivered-To would look like a loop, a request for a
+ * receipt would go to the sender, and the requester could plant fields that the mail server trusts from the gateway.
+ */
+const KEPT_FIELDS =
+  /^(?:from|sender|reply-to|to|cc|subject|date|in-reply-to|references|mime-version|importance|x-priority|sensitivity|msip_labels)$/;
+
+export type OwnerCopy = { readonly rule: string | null } & (
+  | { readonly kind: 'ready'; readonly mail: ProtectedMail }
+  | { readonly kind: 'refused' }
+  | { readonly kind: 'hold'; readonly reason: string; readonly byRule: boolean }
+);
+
+/** `number` is the item's position in the request. Throws if the rules must wait for a directory. */
+export async function ownerCopy(
+  decrypted: DecryptedMessage,
+  owner: string,
+  number: number,
+  ports: PipelinePorts,
+): Promise<OwnerCopy> {
+  const { mail } = decrypted;
+  const plans = planMail(withoutDelegates(mail), (recipient) => decrypted.policyOf(recipient).book);
+  waitForDirectory(plans, mail.header.session.receivedAtMs, Date.now());
+  const { rule, end, copies, reasons } = plans[0] as RecipientPlan;
+  if (end.kind === 'hold') return { kind: 'hold', rule, reason: end.reason, byRule: end.byRule === true };
+  const own = end.kind === 'delivered' && copies.find((copy) => isReadableBy(owner, copy));
+  if (!own) return { kind: 'refused', rule };
+
+  const version = asNewMessage(decrypted.version, mail, number, ports);
+  const copy: Copy = {
+    ...own,
+    verify: { ...own.verify, tagSubject: own.verify?.tagSubject || 'problems' },
+    headerEdits: [...own.headerEdits, { kind: 'add', name: NOTICE_HEADER, value: DECRYPT_MARK }],
+  };
+  const planned = {
+    ...mail,
+    header: { ...mail.header, envelope: { ...mail.header.envelope, sender: null } },
+    versions: new Map([[owner, version]]),
+    plans: [{ recipient: owner, rule, end, reasons, copies: [copy] }],
+  };
+  const rewritten = await rewriteMail(planned, decrypted, ports);
+  const done = await protectMail(rewritten, decrypted.facts, new Set(), ports);
+  const [held] = done.held;
+  if (held) return { kind: 'hold', rule, reason: held.reason, byRule: false };
+  const outgoing = done.outgoing.map((item) => ({ ...item, index: FIRST_INDEX + number }));
+  return { kind: 'ready', rule, mail: { ...done, outgoing, notices: [] } };
+}
+
+function withoutDelegates(mail: OpenedMail): OpenedMail {
+  const facts = [...mail.recipientFacts].map(([address, { absent: _, ...rest }]) => [address, rest] as const);
+  return { ...mail, recipientFacts: new Map(facts) };
+}
+
+/** The rule decrypts for the owner's mailbox. It may encrypt again, to the owner's mail client. */
+const isReadableBy = (owner: string, { protection: { encrypt }, ...copy }: Copy): boolean =>
+  copy.deliverTo === owner &&
+  (copy.protectFor ?? owner) === owner &&
+  copy.decrypt &&
+  !copy.linksFiles &&
+  encrypt !== 'pdf' &&
+  encrypt !== 'webmail';
+
+/** Mail servers discard a message whose Message-ID the mailbox already has, so the copy gets a new one. */
+function asNewMessage(version: Version, mail: OpenedMail, number: number, ports: PipelinePorts): Version {
+  const { octets, entity } = version;
+  const { spoolId, session } = mail.header;
+  const [original] = /<[!-;=?-~]{1,250}>/.exec(firstValue(entity.header, 'message-id') ?? '') ?? [];
+  const isInThread = firstValue(entity.header, 'references') !== null;
+  const header = Buffer.concat([
+    structuredField(
+      'Received',
+      `by ${ports.settings.hostname} id ${spoolId} ${FROM_OUTSIDE}; ${dateText(session.receivedAtMs)}`,
+    ),
+    structuredField('Message-ID', noticeId(mail, ['decrypted', String(number)], ports)),
+    ...(original && !isInThread ? [structuredField('References', original)] : []),
+    structuredField('Auto-Submitted', 'auto-replied'),
+    ...entity.header.fields
+      .filter((field) => KEPT_FIELDS.test(field.key) || isContentField(field))
+      .map(terminatedField),
+    asciiBytes('\r\n'),
+  ]);
+  return withContent(
+    version,
+    entityOf(joinOctets([octetsOf(header), windowOf(octets, entity.bodyStart, entity.end)])),
+  );
+}

@@ -1,0 +1,84 @@
+/**
+ * The keys with which an old message may be decrypted for a user.
+ *
+ * A domain key opens the mail of every colleague. It is used only for encrypted data that the message trace shows was delivered
+ * to this user.
+ */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
+import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { DecryptKeys, Requests } from '../pipeline/contracts/requests.ts';
+import { addressesOfOwner } from './recipient-facts.ts';
+
+/** The user's current and former addresses. A former address stands only for itself, because a successor may read its mail. */
+export function addressesOfUser(models: ReadModels, address: string): string[] {
+  const { reach, directory, people } = models;
+  const organisation = people.organisationOf(address);
+  const all = reach
+    .namesOf(address)
+    .flatMap((name) =>
+      directory.addressesOfAccount(name).former.includes(entryKey(name))
+        ? [name]
+        : addressesOfOwner(models, name),
+    );
+  return [...new Set(all)].filter(
+    (name) => domainOfKeys(name) === null && (people.organisationOf(name) ?? organisation) === organisation,
+  );
+}
+
+/** The personal keys of `addresses`, and the domain keys of those in `withDomain`. Retired and expired keys are included. */
+export function keysOfAddresses(
+  models: ReadModels,
+  addresses: readonly string[],
+  withDomain: readonly string[],
+): DecryptKeys {
+  const certificates = addresses.flatMap((name) =>
+    decryptCertificates(models, name, withDomain.includes(name)),
+  );
+  const openPgp = addresses.flatMap((name) => decryptOpenPgpKeys(models, name, withDomain.includes(name)));
+  return {
+    decryptCertificates: [
+      ...new Map(certificates.map((own) => [Buffer.from(own.certificate).toString('base64'), own])).values(),
+    ],
+    decryptOpenPgp: [...new Map(openPgp.map((own) => [own.keyId, own])).values()],
+  };
+}
+
+const countOf = (keys: DecryptKeys): number => keys.decryptCertificates.length + keys.decryptOpenPgp.length;
+
+/** When a directory gives an address to another account, the keys from before remain the previous owner's. */
+function withoutInherited({ ownKeys, directory }: ReadModels, keys: DecryptKeys): DecryptKeys {
+  const isOwn = ({ keyId }: { readonly keyId: string }): boolean => {
+    const key = ownKeys.get(keyId);
+    return key?.facts.owner.kind !== 'person' || key.since >= directory.takenAtMs(key.facts.owner.address);
+  };
+  return {
+    decryptCertificates: keys.decryptCertificates.filter(isOwn),
+    decryptOpenPgp: keys.decryptOpenPgp.filter(isOwn),
+  };
+}
+
+export async function entitledKeys(
+  { models, findDeliveries }: { readonly models: ReadModels; readonly findDeliveries: FindDeliveries },
+  { address, ciphertext }: Requests['entitledKeys'][0],
+): Promise<Requests['entitledKeys'][1]> {
+  const addresses = addressesOfUser(models, address);
+  const keysWith = (withDomain: readonly string[]): DecryptKeys =>
+    withoutInherited(models, keysOfAddresses(models, addresses, withDomain));
+  const personal = keysWith([]);
+  if (countOf(keysWith(addresses)) === countOf(personal)) return { ...personal, isUnconfirmed: false };
+  const { deliveries, isComplete } = await findDeliveries(ciphertext);
+  const proven = addresses.filter((name) =>
+    deliveries.some(
+      ({ recipient, atMs }) =>
+        // Mail from before the address was reassigned belongs to its previous owner.
+        atMs >= models.directory.takenAtMs(name) &&
+        models.reach.namesOf(recipient).some((item) => addressKey(item) === addressKey(name)),
+    ),
+  );
+  return { ...keysWith(proven), isUnconfirmed: proven.length === 0 && !isComplete };
+}

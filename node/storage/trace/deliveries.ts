@@ -1,0 +1,24 @@
+/** The call with which `protect` asks `web` who received some encrypted data, according to the traces of all gateways. */
+
+import type { Layout } from '#node/platform/config/layout.ts';
+import { ipcClient } from '#node/platform/ipc/client.ts';
+import { tokenFileOf } from '#node/platform/ipc/server.ts';
+
+export interface Deliveries {
+  readonly deliveries: readonly { readonly recipient: string; readonly atMs: number }[];
+  /** False if some traces could not be searched. */
+  readonly isComplete: boolean;
+}
+
+/** `ciphertext` is a digest from a trace's `ciphertexts`. */
+export type FindDeliveries = (ciphertext: string) => Promise<Deliveries>;
+
+/** `find` never rejects. */
+export function deliveriesClient(layout: Layout): { readonly find: FindDeliveries; close(): void } {
+  const ipc = ipcClient(layout.deliveriesSocket, tokenFileOf(layout.deliveriesSocket));
+  return {
+    find: (ciphertext) =>
+      ipc.call<Deliveries>('find', { ciphertext }).catch(() => ({ deliveries: [], isComplete: false })),
+    close: () => ipc.close(),
+  };
+}

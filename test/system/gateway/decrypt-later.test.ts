@@ -1,0 +1,454 @@
+/**
+ * Mail from OpenSSL and GnuPG that arrives before its key is imported: decrypted for its recipient on request, and in bulk for
+ * e-discovery.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { adminClient } from '#node/admin/client/admin-client.ts';
+import { messageDigest } from '#node/admin/features/mail/ediscovery/archive-limits.ts';
+import { tnefOf } from '../../support/domain/formats/tnef/tnef-file.ts';
+import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
+import { type CapturedMail, unquoted } from '../../support/gateway/mail-catcher.ts';
+import { type OpensslPartner, opensslPartner } from '../../support/gateway/openssl.ts';
+import { addOurDomain } from '../../support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+import { submit } from '../../support/gateway/submit.ts';
+import { until } from '../../support/gateway/until.ts';
+import { type Cli, cli, good, json } from '../../support/node/admin/cli/cli-run.ts';
+import { pkcs7, shownText, statusOf } from './threat-stage.ts';
+
+const [alice, carol, bob] = ['alice@example.org', 'carol@example.org', 'bob@partner.example'];
+const DECRYPT = 'decrypt@gateway.example.org';
+const WAIT_MS = 60_000;
+let gateway: Gateway;
+let run: Cli;
+let smime: Record<'alice' | 'domain' | 'bob', OpensslPartner>;
+let gpg: Record<'alice' | 'bob', GnupgPartner>;
+
+const importFile = (fileName: string, content: Buffer) =>
+  gateway.admin.change('certificates.import', {
+    fileName,
+    base64: content.toString('base64'),
+    password: 'secret',
+    reason: 'test',
+  });
+
+before(async () => {
+  gateway = await runGateway({ protect: { decryptAddress: DECRYPT } });
+  run = cli('--config', gateway.settingsFile);
+  smime = {
+    alice: opensslPartner(alice),
+    domain: opensslPartner('domain-confidentiality-authority@example.org'),
+    bob: opensslPartner(bob),
+  };
+  gpg = { alice: gnupgPartner(alice), bob: gnupgPartner(bob) };
+  gpg.bob.run(['--import'], gpg.alice.run(['--export']));
+  await addOurDomain(gateway, 'example.org');
+  await importFile('bob.pem', smime.bob.certificate);
+  await importFile('bob.asc', gpg.bob.run(['--armor', '--export', bob]));
+});
+after(async () => {
+  await gateway?.remove();
+  for (const partner of [...Object.values(smime ?? {}), ...Object.values(gpg ?? {})]) partner.remove();
+});
+
+const plain = (text: string): string => `Content-Type: text/plain\r\n\r\n${text}\r\n`;
+const crlf = (text: Buffer): string => text.toString('latin1').replace(/\r?\n/g, '\r\n');
+const base64 = (bytes: Buffer): string => bytes.toString('base64').replace(/.{76}/g, '$&\r\n');
+const file = (name: string, bytes: Buffer, type = 'application/octet-stream'): string =>
+  `Content-Type: ${type}; name=${name}\r\nContent-Transfer-Encoding: base64\r\n\r\n${base64(bytes)}`;
+const attached = (mail: string): string => `Content-Type: message/rfc822\r\n\r\n${mail}`;
+const multi = (type: string, ...parts: string[]): string => {
+  const boundary = randomBytes(8).toString('hex');
+  return `Content-Type: ${type}; boundary=${boundary}\r\n${parts.map((part) => `\r\n--${boundary}\r\n${part}`).join('')}\r\n--${boundary}--\r\n`;
+};
+const mixed = (...parts: string[]): string => multi('multipart/mixed', ...parts);
+const message = (from: string, id: string, entity: string): string =>
+  `From: ${from}\r\nTo: ${alice}\r\nSubject: ${id}\r\nMessage-ID: <${id}@test.example>\r\nMIME-Version: 1.0\r\n${entity}`;
+
+function cms(entity: string, to: OpensslPartner, cipher = '-aes256'): Buffer {
+  const signed = smime.bob.run(
+    ['cms', '-sign', '-signer', 'cert.pem', '-inkey', 'key.pem', '-crlfeol'],
+    entity,
+  );
+  return smime.bob.run(
+    ['cms', '-encrypt', cipher, '-binary', '-outform', 'DER', join(to.folder, 'cert.pem')],
+    signed,
+  );
+}
+const pgp = (text: string, ...args: string[]): Buffer =>
+  gpg.bob.run(['--encrypt', '--sign', '--local-user', bob, '--recipient', alice, ...args], text);
+const pgpMime = (armour: Buffer): string =>
+  multi(
+    'multipart/encrypted; protocol="application/pgp-encrypted"',
+    'Content-Type: application/pgp-encrypted\r\n\r\nVersion: 1\r\n',
+    `Content-Type: application/octet-stream\r\n\r\n${crlf(armour)}`,
+  );
+
+async function arrives(id: string, entity: string): Promise<string> {
+  await submit(gateway.outsidePort, { from: bob, to: [alice], mail: message(bob, id, entity) });
+  const mail = await gateway.arrival(alice, ({ text }) => text.includes(`<${id}@test.example>`));
+  assert.equal(statusOf(mail), 'not-opened');
+  return mail.text;
+}
+
+/** Sends a request and returns the `count` messages that it causes. */
+async function request(from: string, mail: string, count: number, to = [DECRYPT]): Promise<CapturedMail[]> {
+  const seen = gateway.delivered.length;
+  await submit(gateway.insidePort, { from, to, mail });
+  return deliveredAfter(seen, count);
+}
+
+async function deliveredAfter(seen: number, count: number): Promise<CapturedMail[]> {
+  await until(
+    () => gateway.delivered.length >= seen + count,
+    WAIT_MS,
+    () => gateway.output(),
+  );
+  return gateway.delivered.slice(seen);
+}
+
+const forward = (from: string, count: number, ...parts: string[]): Promise<CapturedMail[]> =>
+  request(from, message(from, `fw-${randomBytes(4).toString('hex')}`, mixed(...parts)), count);
+
+function resultWith(mails: readonly CapturedMail[], secret: string): CapturedMail {
+  const found = mails.filter((mail) => shownText(mail).includes(secret));
+  assert.equal(found.length, 1, `${secret} in\n${mails.map(({ text }) => text).join('\n=====\n')}`);
+  return found[0] as CapturedMail;
+}
+
+async function publish(first: RuleSet['rules']): Promise<void> {
+  const state = () => gateway.admin.query<{ version: number; published: { book: RuleSet } }>('policy.state');
+  const { published, version } = await state();
+  await gateway.admin.change('policy.saveDraft', {
+    book: { ...published.book, rules: [...first, ...published.book.rules] },
+    version,
+  });
+  await gateway.admin.change('policy.publish', { version: (await state()).version, reason: 'test' });
+}
+
+const old = { smime: '', pgp: '', domain: '' };
+let domainCms: Buffer;
+
+describe('the decrypt address', () => {
+  it('replies in the language of the user while the key is missing', async () => {
+    domainCms = cms(plain('SECRET-domain'), smime.domain);
+    old.smime = await arrives('smime', pkcs7(cms(plain('SECRET-smime'), smime.alice), 'enveloped-data'));
+    old.pgp = await arrives('pgp', pgpMime(pgp(plain('SECRET-pgp'), '--armor')));
+    old.domain = await arrives('domain', pkcs7(domainCms, 'enveloped-data'));
+    await gateway.admin.change('people.setDomainLanguage', { domain: 'example.org', language: 'de' });
+    const [reply] = await forward(alice, 1, attached(old.smime));
+    assert.match(unquoted(reply?.text ?? ''), /1\. .*smime\r\nNicht entschl.*Keiner Ihrer/);
+    await gateway.admin.change('people.setDomainLanguage', { domain: 'example.org', language: 'en' });
+  });
+
+  it('returns each attached message with a fresh verdict and a new Message-ID', async () => {
+    for (const owner of [smime.alice, smime.domain])
+      await importFile(
+        'key.p12',
+        owner.run(['pkcs12', '-export', '-in', 'cert.pem', '-inkey', 'key.pem', '-passout', 'pass:secret']),
+      );
+    await importFile('alice.asc', gpg.alice.run(['--armor', '--export-secret-keys']));
+    const saved = Buffer.from(old.pgp.replaceAll('\r\n', '\n'), 'latin1');
+    const html = 'Content-Type: text/html\r\n\r\n<img src="https://evil.example/';
+    const mails = await forward(
+      alice,
+      2,
+      html,
+      attached(`Delivered-To: ${alice}\r\n${old.smime}`),
+      file('pgp.eml', saved),
+    );
+    for (const id of ['smime', 'pgp']) {
+      const mail = resultWith(mails, `SECRET-${id}`);
+      assert.equal(statusOf(mail), 'decrypted-verified');
+      assert.match(mail.text, new RegExp(`^Subject: ${id}\r$`, 'm'));
+      assert.match(mail.text, new RegExp(`^References: <${id}@test.example>`, 'm'));
+      assert.match(mail.text, /^From: bob@/m);
+      assert.doesNotMatch(mail.text, /^Message-ID: .*test\.example|^Delivered-To|evil\.example/m);
+    }
+  });
+
+  it('finds bare files, quoted armour and the content of winmail.dat', async () => {
+    const quoted = `On Monday, Bob <${bob}> wrote:\r\n${crlf(pgp('SECRET-quoted', '--armor')).replace(/^/gm, '> > ')}`;
+    const inHtml = crlf(pgp('SECRET-html', '--armor')).replace(/(.*)\r\n/g, '<p>$1&nbsp;</p>\r\n');
+    const mails = await forward(
+      alice,
+      5,
+      plain(quoted),
+      `Content-Type: text/html\r\n\r\n${inHtml}`,
+      file('smime.p7m', cms(plain('SECRET-p7m'), smime.alice)),
+      file('encrypted.asc', pgp(plain('SECRET-asc'), '--armor')),
+      file('report.csv.pgp', pgp('SECRET-file')),
+    );
+    for (const form of ['quoted', 'html', 'p7m', 'asc', 'file']) {
+      const mail = resultWith(mails, `SECRET-${form}`);
+      assert.equal(statusOf(mail), 'decrypted-verified', form);
+      assert.match(mail.text, /^From: <?bob@/m);
+    }
+    assert.match(resultWith(mails, 'SECRET-file').text, /filename="?report\.csv\b/);
+    const winmail = tnefOf('see attachment', [
+      { title: 'smime.p7m', content: cms(plain('SECRET-tnef'), smime.alice) },
+    ]);
+    resultWith(await forward(alice, 1, file('winmail.dat', winmail, 'application/ms-tnef')), 'SECRET-tnef');
+  });
+
+  it('accepts a redirected message, and removes a forged status', async () => {
+    const forged = old.smime
+      .replace(/^From: bob@/m, 'From: ceo@')
+      .replace(/^Subject:/m, 'Subject: [signature valid]');
+    const mail = resultWith(await request(bob, `Resent-From: ${alice}\r\n${forged}`, 1), 'SECRET-smime');
+    assert.equal(statusOf(mail), 'decrypted-not-verified');
+    assert.doesNotMatch(mail.text, /\[signature valid\]/);
+  });
+
+  it("uses neither a colleague's key nor, without proof of delivery, the domain key", async () => {
+    // Carol has received other encrypted data under the same Message-ID, and under one that is the digest.
+    for (const id of ['domain@test.example', messageDigest(domainCms)]) {
+      const mail = `From: ${bob}\r\nMessage-ID: <${id}>\r\n${pkcs7(cms(plain('other'), smime.bob), 'enveloped-data')}`;
+      await submit(gateway.outsidePort, { from: bob, to: [carol], mail });
+      await gateway.arrival(carol, ({ text }) => text.includes(id));
+    }
+    const [reply] = await forward(
+      carol,
+      1,
+      attached(old.smime),
+      attached(old.pgp),
+      attached(old.domain),
+      attached(message(bob, 'clear', plain('hello'))),
+    );
+    assert.deepEqual(reply?.recipients, [carol]);
+    assert.equal(unquoted(reply.text).match(/none of your keys fits/g)?.length, 3);
+    assert.match(unquoted(reply.text), /4\. clear\r\nIt is not encrypted/);
+    const unseen = file('smime.p7m', cms(plain('SECRET-unseen'), smime.domain));
+    const mails = await forward(alice, 2, file('smime.p7m', domainCms), unseen);
+    resultWith(mails, 'SECRET-domain');
+    assert.match(
+      unquoted(resultWith(mails, 'Your request').text),
+      /2\. smime\.p7m\r\nNot decrypted: none of your keys/,
+    );
+  });
+
+  it('restricts the domain key in the same way for a message that users send to themselves', async () => {
+    await publish([
+      { name: 'Resent', when: { direction: 'internal' }, passes: [{ actions: [{ do: 'decrypt' }] }] },
+    ]);
+    resultWith(await request(alice, old.domain, 1, [alice]), 'SECRET-domain');
+    const [mail] = await request(carol, old.domain, 1, [carol]);
+    assert.match(mail?.text ?? '', /application\/pkcs7-mime/);
+  });
+
+  it('sends nothing decrypted to other recipients, Reply-To, an archive or a delegate', async () => {
+    const actions = [{ do: 'decrypt' as const }];
+    await publish([
+      {
+        name: 'Archive',
+        when: { direction: 'incoming' },
+        passes: [{ deliverTo: 'archive@example.org', actions }, { actions }],
+      },
+    ]);
+    await good(
+      run(
+        'delegates',
+        'add',
+        alice,
+        carol,
+        '--until',
+        `${new Date().getFullYear() + 1}-06-30`,
+        '--reason',
+        'leave',
+      ),
+    );
+    const mail = `Reply-To: ${carol}\r\nCc: dave@example.org\r\n${message(alice, 'copies', mixed(attached(old.smime)))}`;
+    const mails = await request(alice, mail, 2, [DECRYPT, 'dave@example.org']);
+    assert.deepEqual(resultWith(mails, 'SECRET-smime').recipients, [alice]);
+    const [, spoolId = ''] = /\sid\s+(\S+)/.exec(resultWith(mails, 'SECRET-smime').text) ?? [];
+    const trace = async () => (await run('trace', spoolId)).out;
+    await until(
+      async () => /request to decrypt for alice@example.org/.test(await trace()),
+      WAIT_MS,
+      () => 'no trace',
+    );
+    assert.match(await trace(), /message 1: decrypted/);
+  });
+
+  it('ignores its own results and automatic messages, and rejects mail from outside', async () => {
+    const result = resultWith(gateway.delivered, 'SECRET-tnef').text;
+    await request(alice, `Resent-From: ${alice}\r\n${result}`, 0);
+    await request(alice, `Auto-Submitted: auto-replied\r\n${message(alice, 'away', plain('I am away'))}`, 0);
+    const [reply] = await forward(alice, 1, plain('nothing here'));
+    assert.match(unquoted(reply?.text ?? ''), /No encrypted message was found/);
+    await assert.rejects(submit(gateway.outsidePort, { from: alice, to: [DECRYPT], mail: old.smime }), /550/);
+  });
+
+  it('quarantines the request if the rules would quarantine the message', async () => {
+    await publish([
+      { name: 'Review', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'hold' }] }] },
+    ]);
+    const [reply] = await forward(alice, 1, attached(old.pgp));
+    assert.match(unquoted(reply?.text ?? ''), /is in quarantine/);
+    const [held, another] = await gateway.admin.query<{ holdId: string }[]>('queue.held');
+    assert.ok(held && !another);
+    const seen = gateway.delivered.length;
+    await good(run('quarantine', 'release', held.holdId, '--skip-rule', '--reason', 'reviewed'));
+    resultWith(await deliveredAfter(seen, 1), 'SECRET-pgp');
+  });
+
+  it('has sent plaintext only to the owner, and replied to no automatic message', () => {
+    const results = gateway.delivered.filter((mail) => shownText(mail).includes('SECRET-'));
+    for (const { recipients } of results) assert.deepEqual(recipients, [alice]);
+    const marked = gateway.delivered.filter(({ text }) => /^X-Sealgate-Notice: decrypt/m.test(text));
+    assert.deepEqual(
+      marked.map(({ sender }) => sender),
+      Array(17).fill(''),
+    );
+  });
+});
+
+describe('sealgate decrypt', () => {
+  const path = (...names: string[]): string => join(gateway.folder, ...names);
+  const as = (name: string): string[] => ['--operator', name, '--operator-password-file', path(name)];
+  const clientOf = (name: string) =>
+    adminClient(gateway.layout, { name, password: readFileSync(path(name), 'utf8') });
+  const decrypt = (input: string, out: string, ...more: string[]) =>
+    run('decrypt', path(input), '--custodians', alice, '--out', path(out), '--reason', 'case 17', ...more);
+  const approve = (text: string, name: string) =>
+    run(
+      'approvals',
+      'approve',
+      /request ([0-9a-f]{8})/.exec(text)?.[1] ?? assert.fail(text),
+      '--reason',
+      'checked',
+      ...as(name),
+    );
+  const large = base64(randomBytes(10_000_000));
+
+  before(async () => {
+    await good(run('roles', 'set', 'legal', '--permissions', 'change-ediscovery', '--reason', 'test'));
+    await good(run('organisations', 'add', 'town', '--reason', 'test'));
+    const operators = [
+      ['lena', 'legal'],
+      ['otto', 'legal'],
+      ['carl', 'ca-operator'],
+      ['tina', 'administrator', '--organisation', 'town'],
+    ];
+    for (const [name = '', ...roles] of operators) {
+      const { password } = await json<{ password: string }>(
+        run('operators', 'add', name, '--name', name, '--json', '--roles', ...roles),
+      );
+      const next = `${name} has a sentence of her own`;
+      await adminClient(gateway.layout, { name, password }).change('session.changePassword', {
+        current: password,
+        next,
+      });
+      writeFileSync(path(name), next);
+    }
+    mkdirSync(path('case', 'sub'), { recursive: true });
+    const weak = message(
+      bob,
+      'weak',
+      pkcs7(cms(plain('SECRET-weak'), smime.alice, '-des3'), 'enveloped-data'),
+    );
+    const mbox = [old.smime, message(bob, 'clear', plain('>From here')), old.domain, weak].map(
+      (mail) => `From bob Mon Nov 23 10:00:00 2026\r\n${mail}\r\n`,
+    );
+    writeFileSync(path('case', 'inbox'), mbox.join('').replaceAll('\r\n', '\n'), 'latin1');
+    writeFileSync(path('case', 'sub', 'pgp.eml'), old.pgp, 'latin1');
+    writeFileSync(
+      path('case', 'sub', 'large.eml'),
+      message(bob, 'large', pkcs7(cms(plain(large), smime.alice), 'enveloped-data')),
+    );
+    writeFileSync(path('case', 'mail.pst'), '!BDN\0\0\0');
+    writeFileSync(
+      path('case', 'sub', 'reply.eml'),
+      message(bob, 'reply', plain(crlf(pgp('x', '--armor')).replace(/^/gm, '> '))),
+    );
+    symlinkSync('gone', path('case', 'link'));
+  });
+
+  it('needs the permission, an identity, and a custodian of the same organisation', async () => {
+    const refusals = [
+      [[], /Identify yourself/],
+      [as('carl'), /roles do not allow/],
+      [as('tina'), /no user with this address/],
+    ] as const;
+    for (const [who, text] of refusals) assert.match((await decrypt('case', 'out', ...who)).err, text);
+    assert.match((await decrypt('case', 'case/out', ...as('lena'))).err, /inside the input/);
+  });
+
+  it('decrypts the approved messages once, and accounts for every other', async () => {
+    const { err } = await decrypt('case', 'out', ...as('lena'));
+    assert.equal(existsSync(path('out')), false);
+    const { input } = JSON.parse((await run('decrypt', path('case'), '--dry-run', '--json')).out);
+    assert.match(
+      await good(run('approvals', ...as('otto'))),
+      new RegExp(`decrypt-archive +keys: ${alice}; domain keys: none; messages: 8; input digest: ${input}`),
+    );
+    assert.match((await approve(err, 'lena')).err, /own request/);
+    assert.equal((await approve(err, 'carl')).code, 1);
+    await good(approve(err, 'otto'));
+    assert.match((await decrypt('case', 'out', '--domain-keys', ...as('lena'))).err, /has to approve/);
+    const done = await decrypt('case', 'out', ...as('lena'));
+    assert.equal(done.code, 1, done.err);
+    const rows = readFileSync(path('out', 'report.csv'), 'utf8').trim().split('\r\n').slice(1);
+    assert.deepEqual(
+      rows.map((row) => row.split('","').slice(2, 4).join(' ')),
+      [
+        'decrypted messages/case/inbox/000001.eml',
+        'not-encrypted messages/case/inbox/000002.eml',
+        'no-key messages/case/inbox/000003.eml',
+        'decrypted messages/case/inbox/000004.eml',
+        'unreadable ',
+        'unreadable messages/case/mail.pst',
+        'decrypted messages/case/sub/large.eml',
+        'decrypted messages/case/sub/pgp.eml',
+        'failed messages/case/sub/reply.eml',
+      ],
+    );
+    assert.match(rows[0] ?? '', /"valid","","bob@partner.example"/);
+    const copy = (name: string): string => readFileSync(path('out', 'messages', 'case', name), 'latin1');
+    assert.match(copy('inbox/000001.eml'), /<smime@test.example>.*SECRET-smime/s);
+    assert.match(copy('inbox/000002.eml'), /\n\nFrom here\n$/);
+    assert.match(copy('inbox/000004.eml'), /SECRET-weak/);
+    assert.ok(copy('sub/large.eml').includes(large));
+    assert.equal(statSync(path('out', 'messages', 'case', 'sub', 'pgp.eml')).mode & 0o77, 0);
+    assert.match((await decrypt('case', 'again', ...as('lena'))).err, /has to approve/);
+    const audit = await good(run('audit', '--search', 'DataExported', '--json'));
+    assert.ok(audit.includes(`input ${input}; messages: 8; keys of ${alice}`), audit);
+    assert.ok(audit.includes('decrypted: 4'), audit);
+  });
+
+  it('uses domain keys if they were approved, and exits with 0', async () => {
+    const again = () => decrypt('case/inbox', 'domain', '--domain-keys', ...as('lena'));
+    await good(approve((await again()).err, 'otto'));
+    assert.match(await good(again()), /^decrypted +3$/m);
+  });
+
+  it("decrypts no other message under an approval, and nothing in another operator's job", async () => {
+    const [approved, other] = [old.smime, old.pgp].map((mail) => Buffer.from(mail, 'latin1')) as [
+      Buffer,
+      Buffer,
+    ];
+    const digests = Buffer.from(messageDigest(approved), 'hex').toString('base64');
+    const begin = () =>
+      clientOf('lena').change<{ jobId: string }>('ediscovery.begin', {
+        custodians: [alice],
+        source: 'one',
+        digests,
+        reason: 'case 18',
+      });
+    await good(approve(await begin().then(String, String), 'otto'));
+    const batch = { ...(await begin()), messages: [other, approved].map((mail) => mail.toString('base64')) };
+    await assert.rejects(clientOf('otto').change('ediscovery.decrypt', batch), /has ended/);
+    const results = await clientOf('lena').change<{ outcome: string }[]>('ediscovery.decrypt', batch);
+    assert.deepEqual(
+      results.map(({ outcome }) => outcome),
+      ['not-approved', 'decrypted'],
+    );
+  });
+});

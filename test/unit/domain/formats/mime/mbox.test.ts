@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { isMbox, type MboxQuoting, mboxMessages } from '#domain/formats/mime/mbox.ts';
+
+const FROM = 'From bob@partner.example Mon Nov 23 10:00:00 2026';
+
+function read(file: string, { quoting = 'mboxrd' as MboxQuoting, chunkBytes = 7, bytesMax = Infinity } = {}) {
+  const bytes = Buffer.from(file, 'latin1');
+  const chunks = Array.from({ length: Math.ceil(bytes.length / chunkBytes) }, (_, i) =>
+    bytes.subarray(i * chunkBytes, (i + 1) * chunkBytes),
+  );
+  return [...mboxMessages(chunks, quoting, bytesMax)].map((message) => message?.toString('latin1') ?? null);
+}
+
+describe('an mbox file', () => {
+  it('gives back what was written as mboxrd, whatever the line endings and chunks', () => {
+    const line = fc.oneof(
+      fc.constantFrom('', FROM, `>${FROM}`, '>>From x', 'From', 'To: x', '\xff\0'),
+      fc.string(),
+    );
+    const bodies = fc.array(fc.array(line), { minLength: 1 });
+    fc.assert(
+      fc.property(
+        bodies,
+        fc.constantFrom('\n', '\r\n'),
+        fc.integer({ min: 1, max: 200 }),
+        (all, eol, chunkBytes) => {
+          const messages = all.map((lines) => ['Subject: x', '', ...lines, ''].join(eol));
+          const file = messages.map((text) => FROM + eol + text.replace(/^>*From /gm, '>$&') + eol).join('');
+          assert.deepEqual(read(file, { chunkBytes }), messages);
+        },
+      ),
+      { seed: 4155 },
+    );
+  });
+
+  it('unquotes only one level for mboxo', () => {
+    assert.deepEqual(read(`${FROM}\nA: b\n\n>From a\n>>From b\n`, { quoting: 'mboxo' }), [
+      'A: b\n\nFrom a\n>>From b\n',
+    ]);
+  });
+
+  it('is split without the empty line, the date or a header, but not at an unquoted sentence', () => {
+    const file = `\xef\xbb\xbf\n${FROM}\nA: 1\n\nFrom now on\nwe meet\n${FROM}\nA: 2\n\nFrom - \nA: 3\n\n${FROM}\n\n${FROM}\nA: 5`;
+    assert.ok(isMbox(Buffer.from(file, 'latin1')));
+    assert.deepEqual(read(file), ['A: 1\n\nFrom now on\nwe meet\n', 'A: 2\n', 'A: 3\n', '', 'A: 5']);
+  });
+
+  it('keeps very long lines, and goes on after a message that is too large', () => {
+    const long = `A: 1\n\n${'x'.repeat(70_000)}From here\n`;
+    const file = `${FROM}\n${long}\n${FROM}\nA: 2\n`;
+    assert.deepEqual(read(file, { chunkBytes: 1000 }), [long, 'A: 2\n']);
+    assert.deepEqual(read(file, { chunkBytes: 1000, bytesMax: 100 }), [null, 'A: 2\n']);
+  });
+
+  it('may begin in the middle of a message', () => {
+    const file = `the end\n\n${FROM}\nA: 2\n`;
+    assert.ok(isMbox(Buffer.from(file)));
+    assert.deepEqual(read(file), ['the end\n', 'A: 2\n']);
+    assert.equal(isMbox(Buffer.from(`Subject: a patch\n\n${file}`)), false);
+  });
+
+  it('is not confused with a message that begins with its From field', () => {
+    for (const start of ['From: bob', 'From : bob', '']) assert.equal(isMbox(Buffer.from(start)), false);
+  });
+});
