@@ -8,6 +8,7 @@ import { z } from 'zod';
 import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import type {
   Connector,
@@ -92,13 +93,26 @@ async function findOrder(call: Call, { address, request }: EnrolmentRequest): Pr
     limit: String(SEARCHED_ORDERS_MAX),
   });
   const { orders } = jsonOf(await call('GET', `order/certificate?${query}`), ordersSchema);
-  const csr = Buffer.from(request).toString('base64');
   for (const listed of orders ?? []) {
     if (ENDED.includes(listed.status)) continue;
     const order = await readOrder(call, listed.id);
-    if (order.certificate?.csr?.replace(/\s/g, '').includes(csr)) return order;
+    if (await mayBeFor(call, order, Buffer.from(request))) return order;
   }
   return null;
+}
+
+/** A pending order that does not show its CSR may be ours. Its certificate will tell. */
+async function mayBeFor(call: Call, { status, certificate }: Order, request: Buffer): Promise<boolean> {
+  if (certificate?.csr) return certificate.csr.replace(/\s/g, '').includes(request.toString('base64'));
+  if (status !== 'issued' || !certificate?.id) return true;
+  return (await download(call, certificate.id)).some(({ spki }) => request.includes(Buffer.from(spki)));
+}
+
+async function download(call: Call, certificateId: number): Promise<X509Certificate[]> {
+  const { bytes } = await call('GET', `certificate/${certificateId}/download/format/pem_all`);
+  const certificates = certificatesInFile(bytes);
+  if (certificates.length === 0) throw new Stopped('failed', 'the download contains no certificate');
+  return certificates;
 }
 
 async function placeOrder(call: Call, issuer: ExternalIssuer, person: EnrolmentRequest): Promise<Order> {
@@ -127,10 +141,7 @@ async function outcomeOf(call: Call, order: Order, nowMs: number): Promise<Issue
   if (ENDED.includes(status)) return { kind: 'refused', why: `order ${order.id} has the status "${status}"` };
   if (status !== 'issued' || !certificate?.id)
     return { kind: 'later', askAtMs: nowMs + POLL_MS, resume: String(order.id) };
-  const { bytes } = await call('GET', `certificate/${certificate.id}/download/format/pem_all`);
-  const certificates = certificatesInFile(bytes).map(({ der }) => der);
-  if (certificates.length === 0) return { kind: 'failed', why: 'the download contains no certificate' };
-  return { kind: 'issued', certificates };
+  return { kind: 'issued', certificates: (await download(call, certificate.id)).map(({ der }) => der) };
 }
 
 const AWAITS_APPROVAL = {

@@ -71,10 +71,10 @@ async function enrol(enrolment: Enrolment): Promise<IssuerResponse> {
   }
   const staticPassword = issuer.secret && (await openSecret(ports, issuer.secret));
   if (previous && canRenew(enrolment, previous)) {
-    // Some servers advertise renewal and then reject it, so fall back to a first enrolment.
+    // Fall back to a first enrolment: the server may reject the renewal, or the old key may have been lost with its HSM.
     const csr = await requestWith(enrolment, staticPassword);
-    const renewed = await attempt(() => exchange(enrolment, 'RenewalReq', csr, previous));
-    if (renewed.kind === 'issued' || renewed.kind === 'later') return renewed;
+    const renewed = await attempt(() => exchange(enrolment, 'RenewalReq', csr, previous)).catch(() => null);
+    if (renewed?.kind === 'issued' || renewed?.kind === 'later') return renewed;
   }
   const { challengeUrl } = issuer;
   const password = challengeUrl ? await ndesPassword(ports, issuer, challengeUrl) : staticPassword;

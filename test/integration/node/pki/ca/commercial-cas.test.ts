@@ -187,3 +187,20 @@ for (const vendor of VENDORS) {
     });
   });
 }
+
+it('digicert recognises its own order by the key if orders do not show their CSR', async (t) => {
+  const server = await digicertServer('127.0.0.1', false);
+  t.after(() => server.close());
+  const account = VENDORS[1].account(await gateway.seal(DIGICERT.apiKey));
+  const url = CONNECTORS.digicert.addressOf(server.url)!;
+  const ask = () =>
+    gateway.ask(
+      { domain: '*', protocol: 'digicert', url, trust: server.trust, ...account },
+      'max@example.org',
+    );
+  server.intercept = ({ method }) => (method === 'POST' ? 'lost' : null);
+  for (const orders of [1, 2]) {
+    assert.deepEqual([(await ask()).kind, (await ask()).kind], ['waits', 'issued']);
+    assert.equal(server.orders.length, orders);
+  }
+});

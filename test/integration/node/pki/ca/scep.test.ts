@@ -7,12 +7,19 @@ import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/pki/keys/key-storage-policy.ts';
 import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { scep } from '#node/pki/ca/connectors/scep.ts';
 import { matchesCsr } from '#node/pki/ca/csr-response.ts';
-import type { EnrolmentResult } from '#node/pki/ca/external-enrolment.ts';
+import { type EnrolmentResult, requestFromIssuer } from '#node/pki/ca/external-enrolment.ts';
+import { refusedPins } from '#node/pki/hsm/process/pin.ts';
+import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { hsmToken } from '#node/pki/hsm/process/token.ts';
+import { processLog } from '#node/platform/runtime/log.ts';
+import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import {
@@ -20,6 +27,8 @@ import {
   enrollingGateway,
 } from '../../../../support/node/pki/ca/enrolling-gateway.ts';
 import { NDES_USER, type NdesServer, ndesServer } from '../../../../support/node/pki/ca/ndes-server.ts';
+import { meta, SETTINGS } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import { softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
 
 let gateway: EnrollingGateway;
 before(async () => {
@@ -198,6 +207,51 @@ describe('NDES', () => {
     server.behaviour.offered.unshift('tls');
     assert.equal((await ask('ida')).kind, 'issued');
     assert.ok(!gateway.models.certificates.get(server.fingerprintOf('tls')));
+  });
+
+  it('issues and renews for keys in an HSM', async (t) => {
+    const soft = softHsm();
+    const { settings } = soft.makeToken('gateway-1');
+    const pool = sessionPool(settings, 1);
+    const limits = { timeoutMs: 20_000, sessionsMax: 1, log: processLog('test') };
+    const refused = refusedPins(join(soft.folder, 'refused'));
+    const withHsm = await enrollingGateway(hsmToken(pool, { pin: settings.pin, refused, ...limits }));
+    t.after(async () => {
+      await withHsm.stop();
+      await pool.stop();
+      soft.remove();
+    });
+    const { ledger } = withHsm.ports;
+    const choice = { authorities: false, signing: true, decryption: true, dkim: false, at: 1 };
+    await execute(
+      ledger,
+      keyResidenceDecider,
+      KEY_RESIDENCE_STREAM,
+      { type: 'ChooseKeyResidence', ...choice },
+      meta(),
+    );
+    const user = { name: NDES_USER.name, password: await withHsm.seal(NDES_USER.password) };
+    for (const _ of ['enrolment', 'renewal']) {
+      const result = await withHsm.ask({ ...issuer, user }, 'kim@example.org');
+      assert.ok(result.kind === 'issued', whyOf(result));
+      const keyId = withHsm.models.certificates.get(result.certificate)?.facts.keyId ?? '';
+      const key = await loadState(ledger, keyRecordDecider, keyStream(keyId));
+      assert.ok(key.status !== 'absent' && key.facts.resident);
+    }
+    assert.deepEqual(types(), ['19', '17']);
+  });
+
+  it('gets an RSA key even if users have elliptic-curve keys', async () => {
+    const settings = { ...SETTINGS, personKey: { type: 'ec', curve: 'P-256' } } as const;
+    const person = { address: 'lou@example.org', name: '', keepsRefusedKey: false };
+    const result = await requestFromIssuer(
+      gateway.ports,
+      settings,
+      issuer,
+      person,
+      meta({ atMs: gateway.ports.nowMs() }),
+    );
+    assert.equal(whyOf(result), 'issued: ');
   });
 
   it('explains why there is no one-time password', async () => {

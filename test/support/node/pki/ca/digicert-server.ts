@@ -50,11 +50,11 @@ export const digicertError = (status: number, code: string, message: string): Ve
   body: { errors: [{ code, message }] },
 });
 
-export function digicertServer(host = '127.0.0.1'): Promise<VendorServer> {
+export function digicertServer(host = '127.0.0.1', showsCsr = true): Promise<VendorServer> {
   const awaitingRevocation = new Set<VendorOrder>();
   return vendorServer('DigiCert stand-in', host, (request, server) => {
     try {
-      return respond(request, server, awaitingRevocation);
+      return respond(request, server, awaitingRevocation, showsCsr);
     } catch (error) {
       return digicertError(400, 'invalid_value', (error as Error).message);
     }
@@ -65,6 +65,7 @@ function respond(
   { method, url, headers, body }: VendorRequest,
   server: VendorServer,
   awaitingRevocation: Set<VendorOrder>,
+  showsCsr: boolean,
 ): VendorReply {
   if (headers['x-dc-devkey'] !== DIGICERT.apiKey)
     return digicertError(403, 'access_denied|invalid_api_key', 'The specified API key is invalid.');
@@ -106,7 +107,11 @@ function respond(
   if (known && route === `GET order/certificate/${name}`) {
     const id = FIRST_CERTIFICATE + server.orders.indexOf(known);
     const requests = awaitingRevocation.has(known) ? [{ type: 'revoke', status: 'pending' }] : [];
-    return ok({ ...summary(known), certificate: { id, csr: known.csr.replaceAll('\n', '\r\n') }, requests });
+    return ok({
+      ...summary(known),
+      certificate: { id, csr: showsCsr ? known.csr.replaceAll('\n', '\r\n') : undefined },
+      requests,
+    });
   }
   if (known?.state === 'issued' && route === `PUT order/certificate/${name}/revoke`) {
     const { revocation_reason } = revocation.parse(JSON.parse(body));

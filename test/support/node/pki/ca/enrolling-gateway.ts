@@ -8,8 +8,8 @@ import { meta, SETTINGS, scratchGateway } from './scratch-gateway.ts';
 
 export type EnrollingGateway = Awaited<ReturnType<typeof enrollingGateway>>;
 
-export async function enrollingGateway() {
-  const gateway = await scratchGateway();
+export async function enrollingGateway(hsm: Parameters<typeof scratchGateway>[0] = null) {
+  const gateway = await scratchGateway(hsm);
   const models = new ReadModels();
   let aheadMs = 60_000; // So that what OpenSSL issues meanwhile is already valid.
   const ports: IssuerPorts = {

@@ -57,7 +57,7 @@ export interface VendorServer {
 }
 
 const CRL_CONFIG =
-  '[ca]\ndefault_ca=ca\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=7\nunique_subject=no\n';
+  '[ca]\ndefault_ca=ca\ndatabase=index\ncrlnumber=number\ndefault_md=sha256\ndefault_crl_days=7\nunique_subject=no\n';
 
 /** `host` is the IPv4 address to listen on. */
 export async function vendorServer(
@@ -82,6 +82,7 @@ export async function vendorServer(
     `subjectAltName=IP:${host}`,
   ]);
   write('index', '');
+  write('number', '01\n');
   write('config', CRL_CONFIG);
   const ca = ['ca', '-config', 'config', '-cert', 'issuing.pem', '-keyfile', 'issuing.key'];
 

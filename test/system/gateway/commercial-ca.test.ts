@@ -1,0 +1,114 @@
+/** Connecting SwissSign, DigiCert and a SCEP server with the CLI, and getting certificates from them. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, it } from 'node:test';
+import type { IssuerRow } from '#node/admin/features/pki/authorities/issuers-service.ts';
+import { cli } from '../../support/cluster/run-cluster.ts';
+import { opensslPartner } from '../../support/gateway/openssl.ts';
+import { addOurDomain } from '../../support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+import { submit } from '../../support/gateway/submit.ts';
+import { until } from '../../support/gateway/until.ts';
+import { DIGICERT, digicertServer } from '../../support/node/pki/ca/digicert-server.ts';
+import { NDES_USER, ndesServer } from '../../support/node/pki/ca/ndes-server.ts';
+import { SWISSSIGN, swisssignServer } from '../../support/node/pki/ca/swisssign-server.ts';
+
+let gateway: Gateway;
+before(async () => {
+  gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.1'] } });
+});
+after(() => gateway?.remove());
+
+function file(name: string, content: string): string {
+  writeFileSync(join(gateway.folder, name), `${content}\n`);
+  return join(gateway.folder, name);
+}
+
+/** The exit code and all output. */
+async function run(...words: string[]): Promise<string> {
+  const { code, out, error } = await cli(gateway.settingsFile, ...words);
+  return `${code} ${out}${error}`;
+}
+
+const rowOf = async (domain: string): Promise<IssuerRow | undefined> =>
+  (await gateway.admin.query<IssuerRow[]>('issuers.list')).find((row) => row.domain === domain);
+
+it('SwissSign: lists the products, keeps the API key secret, and orders one certificate', async (t) => {
+  const server = await swisssignServer();
+  t.after(() => server.close());
+  await addOurDomain(gateway, 'swiss.example');
+  const connect = ['ca', 'connect', 'swiss.example', server.url, '--protocol', 'swisssign'];
+  connect.push('--user', SWISSSIGN.user, '--ca-file', file('swiss.pem', server.trust));
+  const key = ['--password-file', file('swiss-key', SWISSSIGN.apiKey)];
+  assert.match(
+    await run(...connect, ...key, '--dry-run'),
+    /^0 [\s\S]*--product +pma-\S+ +SwissSign Pro S\/MIME/,
+  );
+  assert.equal(await rowOf('swiss.example'), undefined);
+  assert.match(await run(...connect, ...key, '--reason', 'contract'), /^[1-9] .*The product is required/);
+  assert.match(await run(...connect, ...key, '--product', SWISSSIGN.silver, '--reason', 'contract'), /^0 /);
+  assert.match(
+    await run(...connect, '--product', 'pma-x', '--dry-run'),
+    /^1 failed: .*not offer the product pma-x/,
+  );
+  assert.equal(server.orders.length, 0);
+  assert.match(await run('keys', 'request', 'ann@swiss.example', '--send', '--reason', 'test'), /^0 /);
+  assert.equal((await rowOf('swiss.example'))?.issued, 1);
+  assert.equal(server.orders.length, 1);
+});
+
+it('DigiCert: sends its API key only to the server that it was entered for', async (t) => {
+  const server = await digicertServer();
+  t.after(() => server.close());
+  await addOurDomain(gateway, 'digi.example');
+  const options = [
+    '--protocol',
+    'digicert',
+    '--ca-file',
+    file('digi.pem', server.trust),
+    '--reason',
+    'contract',
+  ];
+  const connect = (url: string, ...more: string[]) =>
+    run('ca', 'connect', 'digi.example', url, ...options, ...more);
+  const key = ['--password-file', file('digi-key', DIGICERT.apiKey)];
+  const product = ['--product', 'secure_email_organization'];
+  assert.match(await connect(server.url, ...key, ...product), /^[1-9] .*requires an organisation ID/);
+  product.push('--organisation-id', DIGICERT.organisationId);
+  assert.match(await connect(server.url, ...key, ...product), /^0 /);
+  assert.match(await connect(`${server.url}/other`, '--dry-run'), /^[1-9] .*The API key is required/);
+  assert.match(await run('keys', 'request', 'bea@digi.example', '--send', '--reason', 'test'), /^0 /);
+  assert.equal((await rowOf('digi.example'))?.issued, 1);
+  const stored = [await rowOf('digi.example'), await gateway.admin.query('audit.events', {})];
+  assert.ok(!JSON.stringify(stored).includes(DIGICERT.apiKey));
+});
+
+it('SCEP: enrols a user on request, and another after her first message', async (t) => {
+  const server = await ndesServer();
+  t.after(() => server.close());
+  await addOurDomain(gateway, 'ndes.example');
+  const connect = ['ca', 'connect', 'ndes.example', server.url, '--protocol', 'scep'];
+  const fingerprint = server.fingerprintOf('issuing');
+  assert.match(
+    await run(...connect, '--dry-run'),
+    new RegExp(`^0 [\\s\\S]*--fingerprint +${fingerprint} +CN=Issuing`),
+  );
+  connect.push('--fingerprint', fingerprint.toUpperCase().replace(/..(?!$)/g, '$&:'));
+  connect.push('--challenge-url', server.challengeUrl, '--ca-file', file('ndes.pem', server.trust));
+  connect.push('--user', NDES_USER.name, '--password-file', file('ndes-password', NDES_USER.password));
+  assert.match(await run(...connect, '--reason', 'company CA'), /^0 /);
+  assert.match(await run('keys', 'request', 'cid@ndes.example', '--send', '--reason', 'test'), /^0 /);
+  const [from, to] = ['dee@ndes.example', 'bob@partner.example'];
+  const partner = opensslPartner(to);
+  t.after(() => partner.remove());
+  const base64 = partner.certificate.toString('base64');
+  await gateway.admin.change('certificates.import', { fileName: 'bob.pem', base64, reason: 'test' });
+  const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: hello\r\n\r\nhello\r\n`;
+  await submit(gateway.insidePort, { from, to: [to], mail });
+  await until(
+    async () => (await rowOf('ndes.example'))?.issued === 2,
+    60_000,
+    () => gateway.output(),
+  );
+});
