@@ -82,7 +82,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     return this.#byFingerprint.findLast(sha256, matches);
   }
 
-  #addToIndexes(row: number, { facts }: KnownCertificate): void {
+  #addToIndexes(row: number, { facts, origin }: KnownCertificate): void {
     const { sha256, publicKeySha256, usages, addresses } = facts;
     this.#byFingerprint.add(sha256, row);
     this.#byKey.add(publicKeySha256, row);
@@ -93,6 +93,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
       const last = this.#byAddress.findLast(address, matches);
       if (last === null) this.#contested.delete(address);
       else if (this.#all.at(last).facts.publicKeySha256 !== publicKeySha256) this.#contested.add(address);
+      if (origin === 'changed-key') this.#contested.add(address); // The other key may be an OpenPGP key.
       this.#byAddress.add(address, row);
     }
   }

@@ -35,19 +35,21 @@ export const KEY_ROWS = {
       keyMark: shortDigest(facts.publicKey),
     })),
   reach: (models) =>
-    [...models.reach.all()].map(({ target, keys, mark }) => ({
+    [...models.reach.all()].map(({ target, keys, mark, firstUse = null }) => ({
       id: target,
       keys: keys.map(({ key }) => key),
       tagMark: mark,
+      ...(firstUse !== null && { firstUse }),
     })),
   partners: (models) =>
-    [...models.partners.all()].map(({ address, announced, profile, form }) => ({
+    [...models.partners.all()].map(({ address, announced, profile, form, pinned }) => ({
       id: address ?? '',
       announced: announced ? announced.capabilities.map(formatCapability) : null,
       announcedWith: announced?.certificate ?? null,
       profile: profile?.name ?? 'automatic',
       profileCapabilities: profile ? profile.capabilities.map(formatCapability) : null,
       ...form,
+      ...(pinned && { trustedOnFirstUse: pinned.key }),
     })),
   keys: (models) =>
     [...models.ownKeys.all()].map(({ facts, status, since }) => ({

@@ -14,13 +14,22 @@ export interface UndecidedKey {
   readonly inUse: string | null;
 }
 
-export function undecidedKeys({ partnerKeys, certificates }: ReadModels, atMs: number): UndecidedKey[] {
+export function undecidedKeys(
+  { partnerKeys, certificates, partners }: ReadModels,
+  atMs: number,
+): UndecidedKey[] {
   const found: UndecidedKey[] = [];
-  const trustedOf = perAddress((address) =>
-    partnerKeys.ofAddress(address).find(({ status }) => status === 'trusted'),
-  );
-  for (const { fingerprint, facts } of partnerKeys.untrusted()) {
-    if (facts.expiresAt !== null && facts.expiresAt <= atMs) continue;
+  const trustedOf = perAddress((address) => {
+    const keys = partnerKeys.ofAddress(address);
+    const pinned = partners.pinnedKey(address);
+    return (
+      keys.find(({ status }) => status === 'trusted') ??
+      keys.find(({ status, fingerprint }) => status === 'untrusted' && `openpgp/${fingerprint}` === pinned)
+    );
+  });
+  for (const key of partnerKeys.untrusted()) {
+    const { fingerprint, facts } = key;
+    if ((facts.expiresAt !== null && facts.expiresAt <= atMs) || partners.hasPinned(key)) continue;
     const address = facts.addresses[0] ?? '';
     const used = trustedOf(address);
     found.push({ id: `openpgp/${fingerprint}`, address, inUse: used ? `openpgp/${used.fingerprint}` : null });
@@ -28,7 +37,9 @@ export function undecidedKeys({ partnerKeys, certificates }: ReadModels, atMs: n
   const usableOf = perAddress((address) =>
     certificates.ofAddress(address).filter((item) => item.trust !== 'distrusted' && encryptsNow(item, atMs)),
   );
-  const candidatesOf = perAddress((address) => earliestCandidates(usableOf(address)));
+  const candidatesOf = perAddress((address) =>
+    earliestCandidates(usableOf(address).filter((item) => !isChangedKey(item))),
+  );
   const conflicting = [...certificates.contestedAddresses()]
     .flatMap(usableOf)
     .filter(({ trust }) => trust === 'by-path');
@@ -36,13 +47,21 @@ export function undecidedKeys({ partnerKeys, certificates }: ReadModels, atMs: n
   for (const item of unique.sort((a, b) => Number(a.firstPosition - b.firstPosition))) {
     for (const address of item.facts.addresses) {
       const used = candidatesOf(address).find((other) => precedes(other, item));
-      if (!used) continue;
-      found.push({ id: `smime/${item.facts.sha256}`, address, inUse: `smime/${used.facts.sha256}` });
+      if (!used && !isChangedKey(item)) continue;
+      found.push({
+        id: `smime/${item.facts.sha256}`,
+        address,
+        inUse: used ? `smime/${used.facts.sha256}` : null,
+      });
       break;
     }
   }
   return found;
 }
+
+/** Without a trusted CA, it is not used even after the earlier key has expired. */
+const isChangedKey = ({ origin, trust }: KnownCertificate): boolean =>
+  origin === 'changed-key' && trust === 'by-path';
 
 /** Whether `other` is a different key that was in use before `item` arrived. An operator's later decision settles both. */
 const precedes = (other: KnownCertificate, item: KnownCertificate): boolean =>

@@ -1,6 +1,7 @@
-/** Operators' settings for addresses and domains: assigned keys and subaddress separators. */
+/** Operators' settings for addresses and domains: assigned keys, subaddress separators and trust on first use. */
 
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
+import { EVERY_DOMAIN } from '#domain/pki/partners/first-use.ts';
 import {
   type KeyAssignments,
   keyAssignmentDecider,
@@ -35,6 +36,10 @@ export class KeyAssignmentsProjection extends CategoryProjection<KeyAssignments>
   namesOf(address: string): string[] {
     const base = withoutTag(address, this.of(domainOf(address)).mark);
     return base === null ? [address] : [address, base];
+  }
+
+  trustsFirstUse(domain: string): boolean {
+    return this.of(domain).firstUse ?? this.of(EVERY_DOMAIN).firstUse ?? false;
   }
 
   /** Addresses and domains that a certificate or key is assigned to. */

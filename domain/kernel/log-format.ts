@@ -87,6 +87,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'FailoverDrillFinished ' +
       'PublicRootsConfigured PublicRootsUpdated PublicRootTrusted PublicRootDistrusted ' +
       'PdfPasswordSet:3 ' +
+      'FirstUseChosen KeyTrustedOnFirstUse ' +
       'ExternalIssuerSet:2 ExternalIssuerRemoved:2 ' +
       'SharedCertificateUploaded SharedCertificateRemoved SharedCertificateOrdered SharedCertificateOrderEnded ' +
       'SharedCertificateAttemptBegun SharedCertificateAttemptFailed SharedCertificateIssued ServerCertificateRemoved ' +

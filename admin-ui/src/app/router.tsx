@@ -152,6 +152,11 @@ export const router = createRouter({
     ),
     recovery,
     page(
+      '/certificates/first-use',
+      () => import('../pages/certificates/first-use/first-use-page.tsx'),
+      'FirstUsePage',
+    ),
+    page(
       '/certificates/conflicts',
       () => import('../pages/certificates/conflicts/conflicts-page.tsx'),
       'ConflictsPage',

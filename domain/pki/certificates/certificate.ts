@@ -18,9 +18,18 @@ export const certificateStream = (sha256: string): string => `certificate/${sha2
 
 /**
  * `signed-mail`: from a message, including (despite the name) an attachment of an unsigned one. `ldap`: an external
- * user's, found by key lookup. `directory`: from a user's entry in a company directory.
+ * user's, found by key lookup. `directory`: from a user's entry in a company directory. `first-use`: trusted on first use,
+ * which the owner's stream records (../partners/partner.ts). `changed-key`: offered for that, but the owner had another key.
  */
-type CertificateOrigin = 'own-ca' | 'operator' | 'signed-mail' | 'ldap' | 'dane' | 'directory';
+type CertificateOrigin =
+  | 'own-ca'
+  | 'operator'
+  | 'signed-mail'
+  | 'ldap'
+  | 'dane'
+  | 'directory'
+  | 'first-use'
+  | 'changed-key';
 export type CertificateUsage = 'sign' | 'encrypt' | 'ca';
 
 /** RFC 5280 §5.3.1, without `removeFromCRL` and `unused`. */

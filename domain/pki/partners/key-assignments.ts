@@ -1,7 +1,7 @@
 /**
  * Key selection for addresses that no certificate or key names. An operator assigns a key to an address or a whole
  * domain (such as a partner whose gateway has a single certificate), and sets whether subaddresses (`name+tag@`,
- * RFC 5233 §1) belong to the same user.
+ * RFC 5233 §1) belong to the same user, and whether a domain's keys are trusted on first use.
  *
  * Stream `reach/<address or domain>`, canonical and in lower case. A tag `mark` is the subaddress separator.
  */
@@ -20,18 +20,23 @@ export type KeyAssignmentCommand = Timed<
   | { type: 'AssignKey'; target: string; key: string }
   | { type: 'UnassignKey'; target: string; key: string }
   | { type: 'ChooseTagMark'; target: string; mark: TagMark }
+  /** `target` is a domain or `EVERY_DOMAIN`. Null removes its setting. */
+  | { type: 'ChooseFirstUse'; target: string; enabled: boolean | null }
 >;
 
 export type KeyAssignmentEvent = Timed<
   | { type: 'KeyAssigned'; target: string; key: string }
   | { type: 'KeyUnassigned'; target: string; key: string }
   | { type: 'TagMarkChosen'; target: string; mark: TagMark }
+  | { type: 'FirstUseChosen'; target: string; enabled: boolean | null }
 >;
 
 export interface KeyAssignments {
   readonly target: string;
   readonly keys: readonly { readonly key: string; readonly since: Instant }[];
   readonly mark: TagMark;
+  /** Null or absent if the setting for all domains applies. */
+  readonly firstUse?: boolean | null;
 }
 
 export const keyAssignmentDecider: Decider<
@@ -41,13 +46,19 @@ export const keyAssignmentDecider: Decider<
   'unknown'
 > = {
   zero: { target: '', keys: [], mark: '+' },
-  schemas: { KeyAssigned: 1, KeyUnassigned: 1, TagMarkChosen: 1 },
+  schemas: { KeyAssigned: 1, KeyUnassigned: 1, TagMarkChosen: 1, FirstUseChosen: 1 },
 
   decide(command, assignments) {
     const { target, at } = command;
     if (command.type === 'ChooseTagMark') {
       const { mark } = command;
       return mark === assignments.mark ? accept() : accept({ type: 'TagMarkChosen', target, mark, at });
+    }
+    if (command.type === 'ChooseFirstUse') {
+      const { enabled } = command;
+      return enabled === (assignments.firstUse ?? null)
+        ? accept()
+        : accept({ type: 'FirstUseChosen', target, enabled, at });
     }
     const { key } = command;
     const isAssigned = assignments.keys.some((item) => item.key === key);
@@ -63,6 +74,8 @@ export const keyAssignmentDecider: Decider<
         return { ...assignments, target, keys: [...assignments.keys, { key: event.key, since: event.at }] };
       case 'KeyUnassigned':
         return { ...assignments, target, keys: assignments.keys.filter(({ key }) => key !== event.key) };
+      case 'FirstUseChosen':
+        return { ...assignments, target, firstUse: event.enabled };
       case 'TagMarkChosen':
         return { ...assignments, target, mark: event.mark };
     }

@@ -1,6 +1,6 @@
 /**
- * The state of an external user: the capabilities that their mail client announced, and any profile that an operator
- * chose instead.
+ * The state of an external user: the capabilities that their mail client announced, any profile that an operator
+ * chose instead, and the key that was trusted on first use.
  *
  * Stream `partner/<address>`, with the canonical address in lower case. Announcements are recorded only when they
  * change something, so the log does not grow with every message.
@@ -60,8 +60,18 @@ export interface Announcement {
   readonly signedAt: Instant;
 }
 
+interface FirstKey {
+  readonly address: string;
+  /** `smime/<sha256>` or `openpgp/<fingerprint>`. */
+  readonly key: string;
+  /** The domain whose DKIM signature vouched for the message. */
+  readonly signingDomain: string;
+}
+
 export type PartnerCommand = Timed<
   | { type: 'ErasePartner' }
+  /** `replaces` is the key that the caller knows to be pinned. */
+  | ({ type: 'TrustOnFirstUse'; replaces: string | null } & FirstKey)
   | ({ type: 'LearnCapabilities'; address: string } & Announcement)
   | {
       type: 'ChooseProfile';
@@ -76,6 +86,7 @@ export type PartnerCommand = Timed<
 
 export type PartnerEvent = Timed<
   | { type: 'PartnerErased' }
+  | ({ type: 'KeyTrustedOnFirstUse' } & FirstKey)
   | ({ type: 'PartnerCapabilitiesLearnt'; address: string } & Announcement)
   | {
       type: 'PartnerProfileChosen';
@@ -87,7 +98,7 @@ export type PartnerEvent = Timed<
     }
 >;
 
-export type PartnerRefusal = 'malformed';
+export type PartnerRefusal = 'malformed' | 'already-known';
 
 export interface Partner {
   readonly address: string | null;
@@ -95,6 +106,8 @@ export interface Partner {
   /** If null, the announced capabilities apply. */
   readonly profile: { readonly name: ProfileName; readonly capabilities: readonly Capability[] } | null;
   readonly form?: MailForm | undefined;
+  /** The key that was trusted on first use, for encryption only. */
+  readonly pinned?: { readonly key: string; readonly since: Instant };
 }
 
 const needsSchema2 = ({
@@ -137,12 +150,25 @@ const SETTLED_AFTER_MS = 7 * DAY_MS;
 
 export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, PartnerRefusal> = {
   zero: { address: null, announced: null, profile: null },
-  schemas: { PartnerCapabilitiesLearnt: 1, PartnerProfileChosen: 2, PartnerErased: 1 },
+  schemas: {
+    PartnerCapabilitiesLearnt: 1,
+    PartnerProfileChosen: 2,
+    PartnerErased: 1,
+    KeyTrustedOnFirstUse: 1,
+  },
   schemaOf: (event) => (event.type === 'PartnerProfileChosen' && needsSchema2(event) ? 2 : 1),
 
   decide(command, partner) {
     if (command.type === 'ErasePartner')
       return partner.address === null ? accept() : accept({ type: 'PartnerErased', at: command.at });
+    if (command.type === 'TrustOnFirstUse') {
+      const { type: _, replaces, ...first } = command;
+      const pinned = partner.pinned?.key ?? null;
+      if (pinned === first.key) return accept();
+      return pinned === replaces
+        ? accept({ type: 'KeyTrustedOnFirstUse', ...first })
+        : refuse('already-known');
+    }
     if (command.capabilities.length > CAPABILITIES_MAX) return refuse('malformed');
     const { address, capabilities, at } = command;
     switch (command.type) {
@@ -167,6 +193,8 @@ export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, Part
     switch (event.type) {
       case 'PartnerErased':
         return partnerDecider.zero;
+      case 'KeyTrustedOnFirstUse':
+        return { ...partner, address: event.address, pinned: { key: event.key, since: event.at } };
       case 'PartnerCapabilitiesLearnt': {
         const { address, capabilities, certificate, signedAt, at } = event;
         return { ...partner, address, announced: { capabilities, certificate, signedAt, learntAt: at } };
@@ -176,6 +204,7 @@ export const partnerDecider: Decider<PartnerCommand, PartnerEvent, Partner, Part
         return {
           address,
           announced: partner.announced,
+          ...(partner.pinned && { pinned: partner.pinned }),
           profile: profile === 'automatic' ? null : { name: profile, capabilities },
           ...(form && { form }),
         };

@@ -9,6 +9,7 @@ import {
 } from '#domain/partners/notices/notice-template.ts';
 import { pdfPolicyDecider, pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
+import { EVERY_DOMAIN } from '#domain/pki/partners/first-use.ts';
 import type { Api, Input } from '#node/admin/client/api.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
@@ -208,6 +209,43 @@ const pdfTemplates = domainSetting({
   current: async (api) => (await api.pdf.templates.query()).map((row) => [row.domain, row.template]),
 });
 
+const FIRST_USE = 'trustOnFirstUse';
+
+/** The default for all domains is listed only while it is on. */
+async function currentFirstUse(api: Api): Promise<Map<string, boolean>> {
+  const settings = await api.certificates.firstUse.query();
+  const listed = settings.filter(({ domain, enabled }) => enabled || domain !== EVERY_DOMAIN);
+  return new Map(listed.map(({ domain, enabled }) => [domain, enabled]));
+}
+
+const trustOnFirstUse: Section = {
+  name: FIRST_USE,
+  current: async (api) => Object.fromEntries(await currentFirstUse(api)),
+  async plan(input, context) {
+    const current = await currentFirstUse(context.api);
+    const parseName = (rawName: string, path: Path): string | null => {
+      const domain = rawName === EVERY_DOMAIN ? rawName : canonicalDomain(rawName);
+      if (domain === null) context.problem(path, `${rawName} is not a domain name`);
+      return domain;
+    };
+    const choose = (domain: string, enabled: boolean | null) => (reason: string) =>
+      context.api.certificates.chooseFirstUse.mutate({ domain, enabled, reason });
+    const entries = parseEntries(context, FIRST_USE, input, parseName, z.boolean());
+    const steps: Step[] = [];
+    for (const [domain, { path, desired }] of entries) {
+      const before = current.get(domain) ?? (domain === EVERY_DOMAIN ? false : undefined);
+      if (desired === undefined || desired === before) continue;
+      if (desired && context.planned.domains.has(domain))
+        context.problem(path, `${domain} is one of your own mail domains`);
+      const sign = before === undefined ? '+' : '~';
+      steps.push({ sign, path, lines: diff(before, desired), run: choose(domain, desired) });
+    }
+    for (const domain of namesToPrune(context, FIRST_USE, current.keys(), entries))
+      steps.push({ sign: '-', path: [FIRST_USE, domain], lines: [], run: choose(domain, null) });
+    return steps;
+  },
+};
+
 /** The webmail policy comes first, because the PDF policy may need its URL. */
 export const SETTING_SECTIONS: readonly Section[] = [
   webmailPolicy,
@@ -218,5 +256,6 @@ export const SETTING_SECTIONS: readonly Section[] = [
   mailChecks,
   heldDigest,
   ownerNotices,
+  trustOnFirstUse,
   seatLimit,
 ];

@@ -93,7 +93,8 @@ function resultsText(hostname: string, parts: readonly string[]): string {
 
 const withoutComments = (text: string): string => text.replace(/ ?\([^()]*\)/g, '');
 
-function dnsBudget(fetch: Ports) {
+/** A resolver for one message, limited in time and in the number of queries. */
+export function dnsBudget(fetch: Ports) {
   const endsAt = performance.now() + TOTAL_TIMEOUT_MS;
   let queries = 0;
   let hasFailed = false;

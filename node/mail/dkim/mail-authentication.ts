@@ -1,10 +1,11 @@
 /** The pipeline's interface to DKIM, SPF, DMARC and ARC: checks incoming messages, and signs or seals outgoing copies. */
 
 import { checksAt, NO_CHECKS } from '#domain/mail/dkim/mail-checks.ts';
-import type { ReceivedMail } from '#domain/mail/stages.ts';
+import type { ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import type { CheckedMail } from '#domain/policy/mail-authentication.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { QueueCopy, QueueWriter } from '#node/storage/queue/queue-writer.ts';
+import { type AlignedSignature, alignedSignature } from './aligned-signature.ts';
 import { checkMail } from './check-mail.ts';
 import { finishCopy, type OutgoingCopy, type SigningPorts } from './outgoing-copy.ts';
 import type { MailSigning } from './signing-key.ts';
@@ -12,6 +13,7 @@ import type { MailSigning } from './signing-key.ts';
 export interface MailAuthentication {
   /** Returns null if checks are disabled for the message's listener. */
   check(mail: ReceivedMail): Promise<CheckedMail | null>;
+  alignedSignature(mail: ParsedMail, from: string): Promise<AlignedSignature>;
   finish(copies: readonly OutgoingCopy[]): Promise<readonly QueueCopy[]>;
 }
 
@@ -31,6 +33,7 @@ export function mailAuthentication(ports: AuthenticationPorts): MailAuthenticati
       const checked = await checkMail(mail, hostname, fetch);
       return checks.seals && checks.sealer === null ? { ...checked, sealers: Object.keys(signers) } : checked;
     },
+    alignedSignature: (mail, from) => alignedSignature(mail, from, fetch),
     async finish(copies) {
       const signingConfig = await signing();
       return Promise.all(copies.map((copy) => finishCopy(copy, signingConfig, ports)));

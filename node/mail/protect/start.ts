@@ -12,11 +12,13 @@ import { ensureInitialState } from '#node/mail/bootstrap/initial-state.ts';
 import { cloudServersJob } from '#node/mail/protect/cloud/publish-cloud.ts';
 import { recordingArrivals } from '#node/mail/protect/cloud/record-arrival.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
-import { capabilityLearner } from '#node/mail/protect/key-learning/learn-capabilities.ts';
+import { certificateActivation } from '#node/mail/protect/key-learning/activate-certificates.ts';
+import { capabilityLearner, storedCapabilities } from '#node/mail/protect/key-learning/learn-capabilities.ts';
 import { type PendingKeys, storedKeyCheck } from '#node/mail/protect/key-learning/pending-keys.ts';
 import { certificateImporter } from '#node/mail/protect/key-learning/store-certificate.ts';
 import { foundKeyImporter } from '#node/mail/protect/key-learning/store-found-keys.ts';
 import { openPgpKeyImporter } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
+import { firstUseHandler } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
 import { expiryNoticesJob } from '#node/mail/protect/notices/expiry-notices.ts';
 import { openOutbox } from '#node/mail/protect/outbox/outbox.ts';
 import { pdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
@@ -96,7 +98,7 @@ export const start: StartProcess = async (context) => {
   const shutdown = new ShutdownStack();
   const deps = await connect(context, shutdown);
   const { models, ledger, cluster, keys, search, directory } = deps;
-  const handleRequest = requestHandler(deps);
+  const handleRequest = requestHandler(deps, shutdown);
 
   const receiveConfig = receiveConfigJob(layout, models, log);
   shutdown.add(startJobs(log, [receiveConfig, cloudServersJob(deps)]));
@@ -211,15 +213,25 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
 }
 
 /** Answers the requests of the worker threads. */
-function requestHandler(deps: Deps): PoolOptions<unknown>['answer'] {
+function requestHandler(deps: Deps, shutdown: ShutdownStack): PoolOptions<unknown>['answer'] {
   const learnPorts = { ...deps, pendingImports: new Map() as PendingKeys };
-  const learners = [capabilityLearner(learnPorts), certificateImporter(learnPorts)];
+  const learnCapabilities = capabilityLearner(deps);
+  const { keepInactive, activateFor, job } = shutdown.add(
+    certificateActivation({ ...deps, learnCapabilities }),
+  );
+  shutdown.add(startJobs(deps.log, [job]));
+  const importCertificate = certificateImporter({ ...learnPorts, keepInactive });
   const handleRequest = createRequestHandler({
     ...deps,
     provision: keyProvisioner(deps),
     learn: (announced) => {
-      for (const learn of learners) learn(announced);
+      const { capabilities, untrustedSigner } = announced;
+      if (capabilities && !untrustedSigner)
+        void learnCapabilities({ ...announced, capabilities: storedCapabilities(capabilities) });
+      importCertificate(announced);
     },
+    activateFor,
+    firstUse: firstUseHandler(deps),
     keepOpenPgpKey: openPgpKeyImporter(learnPorts),
     areKept: storedKeyCheck(learnPorts),
     pdfPassword: awaitingOffline(deps, pdfPasswordHandler(deps)),

@@ -77,7 +77,7 @@ function* userExpiries({ people, certificates }: ReadModels): Iterable<ExpiryRow
 }
 
 function* partnerExpiries(
-  { certificates, partnerKeys }: ReadModels,
+  { certificates, partnerKeys, partners }: ReadModels,
   nowMs: number,
   untilMs: number,
 ): Iterable<ExpiryRow> {
@@ -94,15 +94,19 @@ function* partnerExpiries(
     const last = facts.addresses.find((address) => latestExpiryOf(address) <= facts.notAfter);
     if (last !== undefined) yield rowOf(known, 'partner-certificate', last);
   }
-  for (const { facts, status, fingerprint } of partnerKeys.all()) {
-    if (status !== 'trusted' || facts.expiresAt === null || facts.expiresAt > untilMs) continue;
+  for (const key of partnerKeys.all()) {
+    const { facts, status, fingerprint } = key;
+    if (facts.expiresAt === null || facts.expiresAt > untilMs) continue;
+    if (status !== 'trusted' && !(status === 'untrusted' && partners.hasPinned(key))) continue;
     const name = facts.addresses[0] ?? facts.userIds[0] ?? fingerprint;
     yield { what: 'partner-openpgp', id: `openpgp/${fingerprint}`, name, endsAtMs: facts.expiresAt };
   }
 }
 
-const encrypts = ({ status, trust, facts }: KnownCertificate): boolean =>
-  status === 'known' && trust !== 'distrusted' && facts.usages.includes('encrypt');
+const encrypts = ({ status, trust, origin, facts }: KnownCertificate): boolean =>
+  status === 'known' &&
+  (origin === 'changed-key' ? trust === 'trusted' : trust !== 'distrusted') &&
+  facts.usages.includes('encrypt');
 
 const rowOf = ({ facts }: KnownCertificate, what: ExpiryRow['what'], name: string): ExpiryRow => ({
   what,

@@ -12,7 +12,11 @@ import type { FailedLookup } from '#domain/policy/facts.ts';
 import { type Reason, reason, reasonList, uniqueReasons } from '#domain/policy/reasons.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { isPostQuantum } from '#node/formats/crypto/x509/post-quantum.ts';
-import { type CertificateValidator, LookupFailed } from '#node/pki/validation/port.ts';
+import {
+  type CertificateValidator,
+  type EncryptionCandidate,
+  LookupFailed,
+} from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { AssignedKey } from '#projections/reach.ts';
@@ -82,7 +86,10 @@ export function certificateFor(
       return [{ ...known, trust: 'trusted', trustSince: since }]; // Assigning a certificate implies trusting it.
     });
     const others = byAddress.filter((item) => !isIn(fromAssignments, item));
-    const known = [...others, ...fromAssignments];
+    const pinned = models.partners.pinnedKey(name);
+    const known = [...others, ...fromAssignments].map((item) =>
+      pinned === `smime/${item.facts.sha256}` ? { ...item, isPinned: true } : item,
+    );
     if (!prefersPostQuantum(models.partners.inForce(name)))
       return encryptionCertificate(known, validator, nowMs);
     const first = known.filter(({ facts }) => isPostQuantum(readCertificate(fromBase64Url(facts.der)).spki));
@@ -102,7 +109,7 @@ export function openPgpKeyFor(models: ReadModels, address: string, nowMs: number
       return [{ ...known, status: 'trusted', importedAtMs: since }];
     });
     const others = byAddress.filter((item) => !isIn(fromAssignments, item));
-    return encryptionKey([...others, ...fromAssignments], nowMs);
+    return encryptionKey([...others, ...fromAssignments], nowMs, models.partners.pinnedKey(name));
   });
 }
 
@@ -110,7 +117,7 @@ const isIn = <K extends { readonly firstPosition: bigint }>(byAddress: readonly 
   byAddress.some((other) => other.firstPosition === item.firstPosition);
 
 export async function encryptionCertificate(
-  known: readonly KnownCertificate[],
+  known: readonly EncryptionCandidate[],
   validator: EncryptionValidator,
   nowMs: number,
 ): Promise<KeySelection> {
@@ -162,12 +169,21 @@ function candidateOf(certificate: KnownCertificate): Candidate {
   };
 }
 
-export function encryptionKey(keys: readonly KnownPartnerKey[], nowMs: number): KeySelection {
+/** `pinned` is the id of the key that was trusted on first use, which ranks below any that an operator trusts. */
+export function encryptionKey(
+  keys: readonly KnownPartnerKey[],
+  nowMs: number,
+  pinned: string | null = null,
+): KeySelection {
   if (keys.length === 0) return { found: null, why: reason('cause.noKey') };
+  const trustOf = ({ status, fingerprint }: KnownPartnerKey): Candidate['trust'] => {
+    if (status === 'untrusted' && pinned === `openpgp/${fingerprint}`) return 'by-path';
+    return status === 'revoked' ? 'distrusted' : status;
+  };
   const candidates = keys.map((key) => ({
     id: key.fingerprint,
     publicKeyId: key.fingerprint,
-    trust: key.status === 'revoked' ? ('distrusted' as const) : key.status,
+    trust: trustOf(key),
     trustSince: key.importedAtMs,
     firstSeen: Number(key.firstPosition),
     notBefore: key.facts.createdAt,
@@ -176,7 +192,7 @@ export function encryptionKey(keys: readonly KnownPartnerKey[], nowMs: number): 
     usages: key.facts.usages,
     key,
   }));
-  const choice = chooseCandidate(candidates, 'encrypt', nowMs, () => false);
+  const choice = chooseCandidate(candidates, 'encrypt', nowMs, () => true);
   if (choice.inUse) return { found: fromBase64Url(choice.inUse.key.facts.publicKey), why: '' };
   const reasons = choice.unfit.map((u) => reason(`unusable.${u.why}`, { id: u.candidate.id.slice(0, 16) }));
   return { found: null, why: reasonList(reasons) };

@@ -14,7 +14,7 @@ import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.t
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { addressesOf, domainsNamed } from '#node/formats/crypto/x509/mail-usage.ts';
-import { type CertificatePath, pathsOf } from '#node/formats/crypto/x509/path-builder.ts';
+import { type CertificatePath, findPath, pathsOf } from '#node/formats/crypto/x509/path-builder.ts';
 import { allowsUsage, type PathUsage } from '#node/formats/crypto/x509/path-validation.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
@@ -210,9 +210,9 @@ export function certificateValidator(
     if (problem !== null) return { ...valid, problem };
     const issuers = [...anchors.issuersOf(leaf), ...knownAuthorities(others).issuersOf(leaf)];
     const isIssuer = (item: X509Certificate): boolean => item.sha256 !== leaf.sha256 && leaf.isSignedBy(item);
-    // A directory supplies no chain, and no operator has reviewed the certificate.
-    const shouldFetchIssuer =
-      models.certificates.get(leaf.sha256)?.origin === 'directory' && !leaf.isSelfIssued;
+    // These are stored without a chain, and no operator has reviewed them.
+    const origin = models.certificates.get(leaf.sha256)?.origin;
+    const shouldFetchIssuer = (origin === 'directory' || origin === 'first-use') && !leaf.isSelfIssued;
     const issuer =
       issuers.find(isIssuer) ?? (shouldFetchIssuer ? (await issuersOf(leaf)).find(isIssuer) : undefined);
     if (!issuer) return valid;
@@ -234,11 +234,11 @@ export function certificateValidator(
     },
     async mayEncrypt(certificate, atMs = nowMs()) {
       const leaf = cachedCertificate(fromBase64Url(certificate.facts.der));
-      const {
-        problem,
-        statuses = [],
-        issuerProblem,
-      } = await evaluate({ leaf, others: [], ...toEncrypt(), atMs });
+      const request = { leaf, others: [], ...toEncrypt(), atMs };
+      const { problem, statuses = [], issuerProblem, unknownChain } = await evaluate(request);
+      if (certificate.isPinned && unknownChain) return (await evaluate(request, true)).problem === null;
+      // Nobody has vouched for a changed key, so mail does not wait for its CA.
+      if (unknownChain && certificate.origin === 'changed-key') return false;
       if (issuerProblem) throw new LookupFailed('key-lookup-failed', issuerProblem);
       if (problem === 'revocation-unknown') {
         const reasons = statuses.flatMap((item) =>
@@ -251,14 +251,29 @@ export function certificateValidator(
     async isRevoked(certificate) {
       const leaf = cachedCertificate(fromBase64Url(certificate.facts.der));
       const request = { leaf, others: [], ...toEncrypt() };
-      const isExplicitlyTrusted = certificate.trust === 'trusted';
+      const isExplicitlyTrusted = certificate.trust === 'trusted' || certificate.origin === 'first-use';
       return (await evaluate(request, isExplicitlyTrusted).catch(unknownIfUnavailable)).problem === 'revoked';
     },
     async pathToEncrypt(der, suppliedCertificates) {
       const leaf = cachedCertificate(der);
       const others = suppliedCertificates.flatMap(readableCertificate);
-      const { problem, path, issuerProblem } = await evaluate({ leaf, others, ...toEncrypt() });
-      return { path, problem, ...(issuerProblem && { isIssuerUnavailable: true }) };
+      const { problem, path, issuerProblem, unknownChain } = await evaluate({ leaf, others, ...toEncrypt() });
+      return {
+        path,
+        problem,
+        ...(issuerProblem && { isIssuerUnavailable: true }),
+        ...(unknownChain && { unknownChain }),
+      };
+    },
+    knownPath(der, suppliedCertificates, usage) {
+      refresh();
+      const [leaf] = readableCertificate(der);
+      if (!leaf || isRefused(models.certificates.get(leaf.sha256))) return null;
+      const intermediates = knownAuthorities(suppliedCertificates.flatMap(readableCertificate));
+      const faultOf = (path: CertificatePath) =>
+        privateAnchors.has(path.at(-1)!) ? null : (publicRoots?.faultOf(path) ?? null);
+      const result = findPath(leaf, { usage, atMs: nowMs(), anchors, intermediates, faultOf });
+      return result.ok ? result.path : null;
     },
     async validateSigner({ certificate, others, atMs, isProven, purpose }) {
       const leaf = cachedCertificate(certificate);

@@ -28,16 +28,25 @@ export interface SignerResult {
   readonly uncheckedGatewayOf?: readonly string[];
 }
 
+/** `isPinned`: it was trusted on first use, so its CA may be unknown. */
+export type EncryptionCandidate = KnownCertificate & { readonly isPinned?: boolean };
+
 /** Validates certificates by path, time, usage and revocation, and briefly caches its verdicts. */
 export interface CertificateValidator {
   /** Changes whenever earlier verdicts may be stale. */
   readonly revision: string;
   /** Rejects with `LookupFailed` when its CA cannot be reached, and with `unavailable` when `validate` is down. */
-  mayEncrypt(certificate: KnownCertificate, atMs?: number): Promise<boolean>;
+  mayEncrypt(certificate: EncryptionCandidate, atMs?: number): Promise<boolean>;
   /** Ignores the path if the certificate is explicitly trusted. An unknown status counts as not revoked. */
   isRevoked(certificate: KnownCertificate): Promise<boolean>;
   /** Builds the path of a certificate that is not yet known. `others` are the accompanying certificates, in DER. */
   pathToEncrypt(certificate: Uint8Array, others: readonly Uint8Array[]): Promise<PathToEncrypt>;
+  /** A valid path from these and the stored CAs to a trusted one, or null. Downloads nothing and ignores revocation. */
+  knownPath(
+    certificate: Uint8Array,
+    others: readonly Uint8Array[],
+    usage: 'sign' | 'encrypt',
+  ): readonly X509Certificate[] | null;
   validateSigner(request: SignerQuery): Promise<SignerResult>;
 }
 
@@ -48,6 +57,8 @@ export interface PathToEncrypt {
   readonly problem: SignatureProblem | null;
   /** A missing CA certificate could not be fetched, so there may be a path later. */
   readonly isIssuerUnavailable?: true;
+  /** Its chain, leaf first, if the only known fault is that nobody has trusted or distrusted a CA in it. */
+  readonly unknownChain?: readonly X509Certificate[];
 }
 
 /** A certificate cannot be validated while its CA's servers are unavailable. */

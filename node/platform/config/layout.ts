@@ -108,6 +108,8 @@ function pathsUnder(root: string) {
     pipelineState: at('spool', 'line.json'),
     /** CAs seen in signed mail that await a trust decision. Written by `protect`, read by `web`. */
     seenAuthorities: at('spool', 'authorities.json'),
+    /** Signers' certificates that wait for their CA to be trusted. Written by `protect`, read by `web`. */
+    inactiveCertificates: at('spool', 'inactive-certificates.json'),
     /** Quarantined messages. Only `protect`. */
     spoolHold: at('spool', 'hold'),
     /** `queue.pub`: the raw X25519 public key that `protect` seals outgoing messages to. Written by `send`. */

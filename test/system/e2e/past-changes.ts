@@ -127,6 +127,7 @@ async function changeSettings(hands: Hands, certificate: string): Promise<void> 
   });
   await runAll(hands, [
     'organisations add town',
+    'certs first-use town-hall.example on',
     'domains add town.example --organisation town',
     'domains language example.org de',
     'domains renew-keys example.org --technology openpgp',

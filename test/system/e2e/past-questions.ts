@@ -11,6 +11,7 @@ export type Answers = Readonly<Record<string, unknown>>;
 
 /** Every other procedure must answer differently after the changes, or comparing it would prove nothing. */
 export const NEVER_DIFFER = {
+  'certificates.firstUseKeys': 'changes only with DKIM-signed mail, and this gateway has no DNS server',
   'cloudGuide.usualHosts': 'worked out from the question alone',
   'notices.preview': 'draws the texts that come with the question',
   'pdf.preview': 'draws the template that comes with the question',
@@ -53,6 +54,7 @@ const questionsAbout = ({ certificate, laterKey }: Things): Answers => ({
   'certificates.export': { id: `openpgp/${laterKey.getFingerprint()}`, format: 'openpgp-armored' },
   'certificates.exportMany': { kind: 'own' },
   'certificates.conflicts': {},
+  'certificates.firstUseKeys': {},
   'certificates.endings': { days: 10_000 },
   'certificates.recoverable': { address: ALICE },
   'cloudGuide.get': { name: 'google' },

@@ -6,7 +6,13 @@ import { until } from '../../support/gateway/until.ts';
 const PATIENCE_MS = 120_000;
 
 /** Neither the menu nor a tab leads to these, nor to a route with a parameter. */
-const LINKED_ONLY = ['/password', '/mails/held', '/certificates/recovery', '/certificates/import'];
+const LINKED_ONLY = [
+  '/password',
+  '/mails/held',
+  '/certificates/recovery',
+  '/certificates/first-use',
+  '/certificates/import',
+];
 
 /** Counts the API calls under way, and notes those that are forbidden. Intercepting them would turn off the browser's cache. */
 const WATCH_CALLS = `window.calls = { underWay: 0, forbidden: [] };

@@ -502,7 +502,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 36, shape: '473563a0ee765c111166ea5796349cd7e0df2e9c9bfb9f1a1bb70cde686dcc41' },
+      { format: 37, shape: '473563a0ee765c111166ea5796349cd7e0df2e9c9bfb9f1a1bb70cde686dcc41' },
     );
   });
 });

@@ -151,6 +151,11 @@ function Facts({ mail }: { mail: MessageTrace }) {
                 .map(([method, result]) => `${method.toUpperCase()} ${result}`)
                 .join(', '),
             )}
+          {mail.decision?.firstUse &&
+            item(
+              t('firstUse.title'),
+              t(`firstUseOutcome.${mail.decision.firstUse.outcome}`, mail.decision.firstUse.outcome),
+            )}
           {item(t('mail.id'), <code>{mail.spoolId}</code>)}
           {mail.gateways.length > 0 && item(t('mail.gateway'), describeGateway(mail, t).join(', '))}
         </DataList>

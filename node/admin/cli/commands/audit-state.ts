@@ -25,7 +25,7 @@ const SECTIONS: Readonly<Record<StateSection, readonly [title: string, fields: s
   certificates: ['certificates', 'id addresses usages trust revoked notAfterMs origin'],
   partnerKeys: ['external OpenPGP keys', 'id addresses usages trust expiresAtMs origin'],
   partners: ['external users', 'id profile announced'],
-  reach: ['assigned keys and tags', 'id keys tagMark'],
+  reach: ['assigned keys and tags', 'id keys tagMark firstUse'],
   keys: ['own keys', 'id owner technology usage state'],
   authorities: ['own CAs', 'id subject crlNumber revokedSerials notAfterMs'],
   anchors: ['trusted CAs', 'id subject notAfterMs'],

@@ -30,7 +30,7 @@ import {
   writePrivate,
 } from '../core/output.ts';
 import { fetchPages, listOptions, printPage } from '../core/paging.ts';
-import { integer, orEmpty, out, outputFile, passwordFile, unchecked, yesNo } from '../core/values.ts';
+import { integer, oneOf, orEmpty, out, outputFile, passwordFile, unchecked, yesNo } from '../core/values.ts';
 import { bulkImportCommand } from './bulk-import.ts';
 import { importCommand, lookupCommand } from './certs-import.ts';
 
@@ -83,6 +83,7 @@ export const listCertificates = (kind: 'own' | null, summary: string) =>
 function describeState(row: Row, nowMs: number): string {
   if (row.revoked) return 'revoked';
   if (row.notAfterMs !== null && row.notAfterMs < nowMs) return 'expired';
+  if (row.usable && row.isTrustedOnFirstUse) return 'trusted on first use';
   if (row.usable) return row.isRevocationUnknown ? 'usable unless revoked' : 'usable';
   if (row.isBeingChecked) return 'being checked';
   return row.trust === 'trusted' ? 'not usable' : row.trust;
@@ -307,6 +308,42 @@ export const commands: Commands = {
     args: { domain: arg('DOMAIN'), mark: arg(unchecked(['+', '-', 'none'])) },
     options: { reason },
     run: mutate((api) => api.certificates.chooseTagMark, 'done'),
+  }),
+
+  'certs first-use': command({
+    summary: 'Show or set the domains whose keys are trusted on first use',
+    details:
+      "Such a key is used for encryption only. '*' stands for all domains without their own setting, and default removes a domain's own setting. Turning it off keeps accepted keys in use; withdraw one with `certs distrust`.",
+    args: { domain: optionalArg("DOMAIN|'*'"), state: optionalArg(oneOf(['on', 'off', 'default'])) },
+    options: { reason: reasonRequired('to change the setting') },
+    supportsAt: true,
+    async run({ api, print }, { domain, state, reason }) {
+      if (domain !== undefined) {
+        if (state === undefined) throw new CommandFailed('Add on, off or default after the domain.');
+        need(reason, 'reason');
+        const enabled = state === 'default' ? null : state === 'on';
+        await api.certificates.chooseFirstUse.mutate({ domain, enabled, reason });
+      }
+      const settings = await api.certificates.firstUse.query();
+      print(
+        settings,
+        table(settings, { domain: (r) => r.domain, 'trust on first use': (r) => (r.enabled ? 'on' : 'off') }),
+      );
+    },
+  }),
+
+  'certs first-use-keys': command({
+    summary: 'List the certificates and keys that were trusted on first use',
+    options: { search, ...listOptions({ address: 'address' }) },
+    supportsAt: true,
+    async run({ api, print, pastMs = Date.now() }, input) {
+      printPage(print, await fetchPages(input, api.certificates.firstUseKeys.query), {
+        id: (r) => shortId(r.key.id),
+        address: (r) => r.address,
+        since: (r) => formatDate(r.sinceMs),
+        state: (r) => describeState(r.key, pastMs),
+      });
+    },
   }),
 
   'certs profile': command({

@@ -4,6 +4,7 @@
  */
 
 import { formatFailure, formatResult } from '#domain/policy/reasons.ts';
+import messageTexts from '#locales/en/admin/messages.json' with { type: 'json' };
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { causeOf, MAIL_STATES, rowOf } from '#node/admin/features/mail/messages/trace-model.ts';
@@ -21,6 +22,7 @@ import {
 import { flatten, formatTime, indent, type Lines, printable, table } from '../core/output.ts';
 import { ALL_HINT, followCursor, listOptions, printRows, sortOrder } from '../core/paging.ts';
 import { oneOf, orEmpty, renamed, timeOrAge } from '../core/values.ts';
+import { shortId } from './certs.ts';
 import { formatRuleEvaluation } from './policy-explain.ts';
 
 type Trace = NonNullable<Output<'mails.get'>['mail']>;
@@ -165,6 +167,8 @@ const formatGateways = ({ gateways }: Pick<Row, 'gateways'>): string =>
 const describeUnreachable = ({ name, hasCopy }: Output<'mails.get'>['silent'][number]): string =>
   `${name} is not responding: its messages are ${hasCopy ? 'shown from the copy on another gateway' : 'missing here'}.`;
 
+const FIRST_USE: Readonly<Record<string, string>> = messageTexts.firstUseOutcome;
+
 /** What the rules decided. The timeline shows whether delivery succeeded. */
 const DECISIONS = {
   delivered: 'queued',
@@ -193,6 +197,8 @@ function formatTrace(trace: Trace): Lines {
   return [
     head,
     onArrival !== '' && `protection on arrival: ${onArrival}`,
+    decision.firstUse &&
+      `trust on first use, ${shortId(decision.firstUse.key)}: ${FIRST_USE[decision.firstUse.outcome] ?? decision.firstUse.outcome}`,
     `decided at log position ${decision.position}, with the rules from position ${decision.ruleBookPosition}`,
     `stages ${decision.stages.map(({ stage, us }) => `${stage} ${(us / 1000).toFixed(1)} ms`).join(', ')}`,
     decision.recipients.map((recipient, i) => {

@@ -8,9 +8,9 @@
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { type PartnerCommand, partnerDecider } from '#domain/pki/partners/partner.ts';
+import { type Capability, type PartnerCommand, partnerDecider } from '#domain/pki/partners/partner.ts';
+import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
-import type { SignerAnnouncement } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
@@ -23,9 +23,21 @@ interface LearnPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | '
 type LearnCommand = Extract<PartnerCommand, { type: 'LearnCapabilities' }>;
 
 /** The caller must have verified that the signature is valid and that the signer is the sender. */
-export type AnnouncementHandler = (announced: SignerAnnouncement) => void;
+export type CapabilityLearner = (announced: {
+  readonly address: string;
+  readonly capabilities: readonly Capability[];
+  /** SHA-256 of the signer's certificate. */
+  readonly certificate: string;
+  readonly signedAtMs: number | null;
+}) => Promise<void>;
 
-export function capabilityLearner(ports: LearnPorts): AnnouncementHandler {
+export const storedCapabilities = (announced: readonly AlgorithmIdentifier[]): Capability[] =>
+  announced.map(({ oid, parameters }) => ({
+    oid,
+    parameters: parameters === null ? null : toBase64Url(parameters),
+  }));
+
+export function capabilityLearner(ports: LearnPorts): CapabilityLearner {
   const { models, feed, ledger, outbox, node, log, nowMs } = ports;
   const inFlight = new Set<string>();
   /** The announcements in the outbox, by address. Later messages will repeat them. */
@@ -41,8 +53,7 @@ export function capabilityLearner(ports: LearnPorts): AnnouncementHandler {
     await catchUp({ ledger, feed });
   }
 
-  return ({ address, capabilities, certificate, signedAtMs }) => {
-    if (capabilities === null) return;
+  return async ({ address, capabilities, certificate, signedAtMs }) => {
     const key = addressKey(address);
     // Our own users are reached internally. An incoming message with their valid signature has merely come back.
     if (inFlight.has(key) || models.people.domainOf(address) !== null) return;
@@ -50,10 +61,7 @@ export function capabilityLearner(ports: LearnPorts): AnnouncementHandler {
     const command: LearnCommand = {
       type: 'LearnCapabilities',
       address,
-      capabilities: capabilities.map(({ oid, parameters }) => ({
-        oid,
-        parameters: parameters === null ? null : toBase64Url(parameters),
-      })),
+      capabilities,
       certificate,
       signedAt: signedAtMs ?? at,
       at,
@@ -65,7 +73,7 @@ export function capabilityLearner(ports: LearnPorts): AnnouncementHandler {
     }
     if (pending.get(key) === announcementKey(command)) return;
     inFlight.add(key);
-    record(command)
+    await record(command)
       .catch((error: Error) =>
         log.warn({ error: error.message }, 'cannot record S/MIME capabilities of an external user'),
       )

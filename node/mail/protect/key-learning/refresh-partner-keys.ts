@@ -16,7 +16,7 @@ const POLL_MS = 5_000;
 const PER_RUN_MAX = 15; // Three per second; keys.openpgp.org allows five.
 
 export interface RefreshPorts {
-  readonly models: Pick<ReadModels, 'partnerKeys' | 'keySearch' | 'reach'>;
+  readonly models: Pick<ReadModels, 'partnerKeys' | 'keySearch' | 'reach' | 'partners'>;
   readonly search: Pick<PartnerKeySearch, 'refresh'>;
   /** Parses the result in a worker and records it. Returns false on failure. */
   readonly read: (job: KeyUpdateJob) => Promise<boolean>;
@@ -58,11 +58,12 @@ async function refresh(
     if (await read({ newsOf: fingerprint, address, source, files })) done();
 }
 
-/** Trusted keys, also those that only sign, and keys that are assigned to an address or domain. */
-function keysInUse({ partnerKeys, reach }: RefreshPorts['models']): KnownPartnerKey[] {
+/** Trusted keys, also those that only sign, and keys that are assigned or were trusted on first use. */
+function keysInUse({ partnerKeys, reach, partners }: RefreshPorts['models']): KnownPartnerKey[] {
   const assigned = new Set([...reach.all()].flatMap(({ keys }) => keys.map(({ key }) => key)));
   return [...partnerKeys.all()].filter(
-    ({ status, fingerprint }) =>
-      status === 'trusted' || (status === 'untrusted' && assigned.has(`openpgp/${fingerprint}`)),
+    (key) =>
+      key.status === 'trusted' ||
+      (key.status === 'untrusted' && (assigned.has(`openpgp/${key.fingerprint}`) || partners.hasPinned(key))),
   );
 }

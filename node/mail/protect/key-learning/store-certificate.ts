@@ -3,10 +3,10 @@
  *
  * The certificate must allow encryption, chain to a trust anchor and not be known as revoked. Its intermediates are
  * imported too, for later validation. domain/pki/certificates/certificate-selection.ts decides which certificate is
- * actually used.
+ * actually used. A signer's certificate from an untrusted CA is kept inactive instead (activate-certificates.ts).
  */
 
-import { randomUUID } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { type CertificateCommand, isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
@@ -17,35 +17,56 @@ import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import type { AnnouncementHandler } from './learn-capabilities.ts';
 import { importReason, type PendingKeys } from './pending-keys.ts';
 
-interface ImportPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs' | 'log'> {
-  readonly validator: Pick<CertificateValidator, 'pathToEncrypt'>;
+export type AnnouncementHandler = (announced: SignerAnnouncement) => void;
+
+export interface ImportPathPorts extends Pick<ProtectContext, 'node' | 'models' | 'feed' | 'nowMs'> {
   readonly ledger: Pick<LedgerPort, 'head'>;
   readonly outbox: Pick<Outbox, 'record'>;
+}
+
+interface ImportPorts extends ImportPathPorts, Pick<ProtectContext, 'log'> {
+  readonly validator: Pick<CertificateValidator, 'pathToEncrypt'>;
   readonly pendingImports: PendingKeys;
+  readonly keepInactive: (announced: SignerAnnouncement, chain: readonly X509Certificate[]) => void;
+}
+
+/** Imports the new certificates on a path. Returns false if the event log is not writable. */
+export async function importPath(
+  ports: ImportPathPorts,
+  path: readonly X509Certificate[],
+  reason: string,
+): Promise<boolean> {
+  const { models, node, nowMs } = ports;
+  const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
+  // The anchor is already stored. The leaf is imported last, so that it never lacks its path.
+  const withoutAnchor = path.length > 1 ? path.slice(0, -1) : path;
+  for (const certificate of withoutAnchor.filter(isNew).reverse()) {
+    const command = importCommand(models, factsOfCertificate(certificate, null), 'signed-mail', nowMs());
+    // The same id each time, so that the outbox buffers a retried import once.
+    const meta = nodeMeta(node, hash('sha256', `${certificate.sha256} ${reason}`), reason, command.at);
+    if ((await ports.outbox.record({ of: 'certificate', command, meta })) !== 'recorded') return false;
+  }
+  await catchUp(ports);
+  return true;
 }
 
 export function certificateImporter(ports: ImportPorts): AnnouncementHandler {
-  const { models, validator, pendingImports, node, nowMs, log } = ports;
+  const { models, validator, pendingImports, log } = ports;
 
-  async function store({ address, forAnswers, isAttached = false, mail }: SignerAnnouncement): Promise<void> {
+  async function store(announced: SignerAnnouncement): Promise<void> {
+    const { address, forAnswers, isAttached = false, mail } = announced;
     if (forAnswers === null) return;
-    const { path, problem } = await validator.pathToEncrypt(forAnswers.certificate, forAnswers.others);
+    const { path, problem, unknownChain } = await validator.pathToEncrypt(
+      forAnswers.certificate,
+      forAnswers.others,
+    );
+    if (unknownChain) return ports.keepInactive(announced, unknownChain);
     const reason = importReason(mail, isAttached ? 'attached to the message' : 'with the signed message');
     // Revocation is checked again for each message. Without the certificate, a reply could leave unencrypted.
     if (path === null || (problem !== null && problem !== 'revocation-unknown')) return;
-    const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
-    // The anchor is already stored. The leaf is imported last, so that it never lacks its path.
-    const withoutAnchor = path.length > 1 ? path.slice(0, -1) : path;
-    for (const certificate of withoutAnchor.filter(isNew).reverse()) {
-      const command = importCommand(models, factsOfCertificate(certificate, null), 'signed-mail', nowMs());
-      const meta = nodeMeta(node, randomUUID(), reason, command.at);
-      const result = await ports.outbox.record({ of: 'certificate', command, meta });
-      if (result !== 'recorded') return;
-    }
-    await catchUp(ports);
+    if (!(await importPath(ports, path, reason))) return;
     log.info({ address, mail: mail.spoolId }, 'imported the certificate of an external user');
   }
 

@@ -32,11 +32,8 @@ export type ImportOpenPgpKey = (sent: SentKey) => void;
 export function openPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKey {
   const { models, outbox, pendingImports, node, log, nowMs } = ports;
   const updatedAtMs = boundedCache<number>(UPDATES_MAX);
-  const countUnreviewed = (): number => {
-    let count = 0;
-    for (const { status } of models.partnerKeys.all()) if (status === 'untrusted') count += 1;
-    return count;
-  };
+  const countUnreviewed = (): number =>
+    models.partnerKeys.untrusted().filter((key) => !models.partners.hasPinned(key)).length;
 
   /** Why a new key is not imported; null if it is. */
   function skipReason({ address, signed, sentAtMs, revoked, facts }: SentKey): string | null {
@@ -54,14 +51,11 @@ export function openPgpKeyImporter(ports: ImportKeyPorts): ImportOpenPgpKey {
   }
 
   /** Why an update is not imported. The owner could send one with every message, and each event stores the whole key. */
-  function skipUpdateReason(
-    { status, fingerprint }: KnownPartnerKey,
-    revoked: boolean,
-    at: number,
-  ): string | null {
+  function skipUpdateReason(known: KnownPartnerKey, revoked: boolean, at: number): string | null {
     if (revoked) return null;
-    if (status === 'untrusted') return 'the key is awaiting review';
-    const lastUpdateMs = updatedAtMs.get(fingerprint) ?? Number.NEGATIVE_INFINITY;
+    if (known.status === 'untrusted' && !models.partners.hasPinned(known))
+      return 'the key is awaiting review';
+    const lastUpdateMs = updatedAtMs.get(known.fingerprint) ?? Number.NEGATIVE_INFINITY;
     return at - lastUpdateMs < UPDATE_MS ? 'the key was already updated today' : null;
   }
 

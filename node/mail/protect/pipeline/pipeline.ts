@@ -29,6 +29,7 @@ import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import { classifyWithKeys, withAuthentication } from './classify/classify.ts';
 import { ruleSetCache } from './classify/rule-set-cache.ts';
 import { ciphertextDigests } from './content/ciphertexts.ts';
+import type { OfferedKey } from './contracts/discovered-keys.ts';
 import type {
   MakePdf,
   OutgoingQueue,
@@ -45,6 +46,7 @@ import {
   ruleSetRefOf,
 } from './contracts/requests.ts';
 import { decryptMail } from './decrypt/decrypt.ts';
+import { offerForFirstUse } from './decrypt/first-use.ts';
 import { type Enqueued, enqueueMail } from './enqueue/enqueue.ts';
 import { bounceMail } from './enqueue/manual-bounce.ts';
 import { passUnchanged } from './enqueue/pass-through.ts';
@@ -160,7 +162,7 @@ async function runStages(
   isRetry: boolean,
   ports: PipelinePorts,
   requestFacts: RequestFacts<PolicySnapshot>,
-  { check }: MailAuthentication,
+  authentication: MailAuthentication,
 ): Promise<PipelineResult> {
   const timer = new StageTimer();
 
@@ -174,10 +176,12 @@ async function runStages(
   const passedThrough =
     received.header.session.cloud && (await passUnchanged(policyContext.mail, facts, ports));
   if (passedThrough) return { report: passedThrough, record: null };
-  const classified = withAuthentication(policyContext.mail, await check(received), ports);
+  const classified = withAuthentication(policyContext.mail, await authentication.check(received), ports);
   timer.mark('classify');
 
-  const decrypted = await decryptMail(classified, policyContext, ports);
+  const offered: OfferedKey[] = [];
+  const decrypted = await decryptMail(classified, policyContext, ports, offered);
+  const firstUse = await offerForFirstUse(decrypted, offered, ports.callMain, authentication);
   timer.mark('open');
 
   const { mail: planned, notices, record } = await planDelivery(decrypted, policyContext, ports);
@@ -193,7 +197,10 @@ async function runStages(
   const queued = await enqueueMail(withNotices, isRetry, ports);
   timer.mark('relay');
 
-  return { report: buildReport(decrypted, policyContext, queued, timer), record };
+  return {
+    report: { ...buildReport(decrypted, policyContext, queued, timer), ...(firstUse && { firstUse }) },
+    record,
+  };
 }
 
 function buildReport(

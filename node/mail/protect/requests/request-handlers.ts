@@ -3,13 +3,14 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type Author, authorOf, externalSenderOf, type LocalUsers } from '#domain/mail/author.ts';
+import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import { referencedFields } from '#domain/policy/decision-record.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { cloudRoutingOf, isUserOfCloud, organisationOfCloud } from '#node/mail/protect/cloud/cloud-routes.ts';
 import { languageOf, type ProtectContext } from '#node/mail/protect/context/context.ts';
-import type { FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { FirstUseOffer, FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
 import { openPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
@@ -21,8 +22,9 @@ import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { senderPerson, type UserDirectory } from '../directory/user-directory.ts';
-import type { AnnouncementHandler } from '../key-learning/learn-capabilities.ts';
+import type { AnnouncementHandler } from '../key-learning/store-certificate.ts';
 import type { ImportOpenPgpKey } from '../key-learning/store-openpgp-key.ts';
+import { wantsFirstUse } from '../key-learning/trust-on-first-use.ts';
 import { mailSigning } from '../notices/system-mail.ts';
 import type { PdfPasswordHandler } from '../pdf/pdf-passwords.ts';
 import type {
@@ -48,6 +50,9 @@ export interface HandlerPorts extends Pick<ProtectContext, 'models' | 'nowMs' | 
   readonly provision: ProvisionKeys;
   readonly learn: AnnouncementHandler;
   readonly keepOpenPgpKey: ImportOpenPgpKey;
+  /** Absent in a dry run, which records nothing. */
+  readonly activateFor?: (recipients: readonly string[]) => Promise<void>;
+  readonly firstUse?: (offer: FirstUseOffer) => Promise<FirstUseOutcome>;
   readonly areKept: (ids: readonly string[]) => Promise<boolean>;
   readonly pdfPassword: PdfPasswordHandler;
   readonly mailbox: MailboxHandler;
@@ -71,7 +76,10 @@ export function createRequestHandler(
   const handlers: Handlers = {
     challengeExpected: (mail) => ports.challenges.isExpected(mail),
     challengeResponse: async (mail) => ({ response: await ports.challenges.respond(mail) }),
-    facts: (params) => factsOf(ports, params),
+    facts: async (params) => {
+      await ports.activateFor?.(params.recipients);
+      return factsOf(ports, params);
+    },
     people: async ({ addresses }) => {
       await ports.directory.ask(addresses);
       return null;
@@ -88,6 +96,9 @@ export function createRequestHandler(
       ports.keepOpenPgpKey(params);
       return null;
     },
+    wantsFirstUse: async ({ address, id }) =>
+      ports.firstUse !== undefined && wantsFirstUse(ports.models, address, id),
+    firstUse: async (offer) => (await ports.firstUse?.(offer)) ?? 'log-unavailable',
     areKept: ({ ids }) => ports.areKept(ids),
     keySources: async ({ address, methods }) => {
       const { sources: all, waitMs } = ports.models.keySearch.search;

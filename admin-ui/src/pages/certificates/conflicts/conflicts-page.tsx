@@ -8,7 +8,7 @@ import type { CertificateRow, Conflict } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
 import { EmptyList, PageHeader } from '../../../components/layout.tsx';
-import { certificateLink, TextLink } from '../../../components/links.tsx';
+import { ButtonLink, certificateLink, TextLink } from '../../../components/links.tsx';
 import { PagedList } from '../../../components/lists.tsx';
 import { BodyText, Caption, ItemTitle, LongText } from '../../../components/text.tsx';
 import { CertificateTabs } from '../certificate-tabs.tsx';
@@ -23,10 +23,21 @@ interface PendingDecision {
 
 export function ConflictsPage() {
   const { t } = useTranslation();
+  const can = useCan();
   const [deciding, setDeciding] = useState<PendingDecision | null>(null);
   return (
     <>
-      <PageHeader title={t('conflicts.title')} lead={t('conflicts.lead')} />
+      <PageHeader
+        title={t('conflicts.title')}
+        lead={t('conflicts.lead')}
+        actions={
+          can('certificates.firstUse') && (
+            <ButtonLink variant="default" to="/certificates/first-use">
+              {t('firstUse.title')}
+            </ButtonLink>
+          )
+        }
+      />
       <CertificateTabs />
       <Stack gap="md">
         <PendingCasNotice />

@@ -61,6 +61,11 @@ function Details({ certificate }: { certificate: CertificateDetail }) {
           </List>
         </Notice>
       )}
+      {certificate.isTrustedOnFirstUse && certificate.usable && (
+        <Notice tone="calm" title={t('firstUse.title')}>
+          {t('firstUse.notice')}
+        </Notice>
+      )}
       <Facts certificate={certificate} />
       {isOwnSmime && can('authorities.requestForPerson') && (
         <Group>

@@ -14,12 +14,14 @@ const TONES = {
   usable: 'good',
   checking: 'none',
   unlessRevoked: 'calm',
+  firstUse: 'calm',
 } as const;
 
 export function stateOf(row: CertificateRow, nowMs: number): keyof typeof TONES {
   if (row.revoked) return 'revoked';
   if (row.notAfterMs !== null && row.notAfterMs < nowMs) return 'expired';
   if (row.trust === 'distrusted') return 'distrusted';
+  if (row.usable && row.isTrustedOnFirstUse) return 'firstUse';
   if (row.usable) return row.isRevocationUnknown ? 'unlessRevoked' : 'usable';
   if (row.isBeingChecked) return 'checking';
   return row.trust === 'undecided' ? 'undecided' : 'notUsable';

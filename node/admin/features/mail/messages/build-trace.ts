@@ -117,6 +117,7 @@ export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
     ruleBookPosition: decided.ruleBookPosition,
     verdict: decided.verdict,
     checks: decided.checks ?? null,
+    ...(decided.firstUse && { firstUse: decided.firstUse }),
     stages: decided.stages,
     recipients: decided.recipients.map((r) => ({
       ...r,

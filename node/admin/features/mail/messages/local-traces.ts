@@ -6,6 +6,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { LocalRecords } from '#node/admin/features/policy/records/record-reader.ts';
+import { inactiveSummaries } from '#node/pki/validation/inactive-certificates.ts';
 import { readSeenAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -61,6 +62,8 @@ export async function localTraces(
     async answer(query) {
       if (query.ask === 'flow') return localResponse({ flow: await flow.steps(query) });
       if (query.ask === 'authorities') return localResponse({ authorities: readSeenAuthorities(layout) });
+      if (query.ask === 'inactive')
+        return localResponse({ inactive: inactiveSummaries(layout, query.address) });
       if (query.ask === 'decisions') return localResponse({ records: await records.of(query) });
       if (query.ask === 'try-draft') return localResponse({ tried: await records.tryDraft(query) });
       const sources = [[null, ownIndex] as const, ...(await syncReplicaIndexes())];

@@ -92,6 +92,8 @@ export interface MailTrace {
     readonly verdict: Verdict;
     /** Authentication results for incoming mail, using the standard keywords; null if nothing was checked. */
     readonly checks: Readonly<Record<'spf' | 'dkim' | 'dmarc' | 'arc', string>> | null;
+    /** The sender's key, and `accepted` or why it was not trusted on first use. Absent if that did not apply. */
+    readonly firstUse?: { readonly key: string; readonly outcome: string };
     readonly stages: readonly { readonly stage: string; readonly us: number }[];
     readonly recipients: readonly RecipientTrace[];
   } | null;

@@ -9,6 +9,7 @@
 
 import { z } from 'zod';
 import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
+import { INACTIVE_MAX, inactiveSummarySchema } from '#node/pki/validation/inactive-certificates.ts';
 import { AUTHORITIES_MAX, seenSchema } from '#node/pki/validation/untrusted-authorities.ts';
 import { flowQuerySchema, flowStepsSchema } from './flow-steps.ts';
 import { MAIL_STATES } from './trace-model.ts';
@@ -48,6 +49,8 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
   flowQuerySchema,
   /** CAs seen in signed mail that are neither trusted nor distrusted yet. */
   z.strictObject({ ask: z.literal('authorities') }),
+  /** An address's certificates that wait for their CA to be trusted. */
+  z.strictObject({ ask: z.literal('inactive'), address: z.string().max(TEXT_CHARS_MAX) }),
   /** The inputs of a message's decisions. `aroundMs` lists the approximate decision times. */
   z.strictObject({
     ask: z.literal('decisions'),
@@ -77,6 +80,8 @@ const sourceSchema = z.object({
     .default([]),
   /** For `authorities`. */
   authorities: z.array(seenSchema).max(AUTHORITIES_MAX).optional(),
+  /** For `inactive`. */
+  inactive: z.array(inactiveSummarySchema).max(INACTIVE_MAX).optional(),
   /** For `flow`. */
   flow: flowStepsSchema.optional(),
   /** For `decisions`. */

@@ -140,7 +140,11 @@ export async function listConflicts(
   return { rows: conflicts.flat(), total: shown.total };
 }
 
-async function rowById({ models }: ServiceDeps, id: string, rows: RowDeps): Promise<CertificateRow | null> {
+export async function rowById(
+  { models }: ServiceDeps,
+  id: string,
+  rows: RowDeps,
+): Promise<CertificateRow | null> {
   const fingerprint = fingerprintIn(id);
   const certificate = models.certificates.get(fingerprint);
   if (certificate) return certificateRow(certificate, rows);

@@ -4,7 +4,7 @@ import type { AsymmetricKeyDetails } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
-import type { CertificateValidator } from '#node/pki/validation/port.ts';
+import type { CertificateValidator, EncryptionCandidate } from '#node/pki/validation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
@@ -17,6 +17,7 @@ export interface RowDeps {
   readonly isTrustedAuthority: (authority: KnownCertificate) => boolean;
   /** Whether a directory lists it for an internal user's mail client. */
   readonly isListed: (certificate: KnownCertificate) => boolean;
+  readonly isPinned: (known: KnownCertificate | KnownPartnerKey) => boolean;
   /** IDs of those received by email that await an operator's decision while another is in use. */
   readonly undecided: ReadonlySet<string>;
   /** How long a row waits for its CA's servers before it is marked as being checked. */
@@ -32,14 +33,17 @@ export function kindOf({ facts, origin }: KnownCertificate): CertificateRow['kin
 
 export async function certificateRow(
   known: KnownCertificate,
-  { validator, nowMs, isTrustedAuthority, isListed, undecided, timeoutMs, isPast }: RowDeps,
+  { validator, nowMs, isTrustedAuthority, isListed, isPinned, undecided, timeoutMs, isPast }: RowDeps,
 ): Promise<CertificateRow> {
   const { facts, status, trust, origin } = known;
   const isAuthority = facts.usages.includes('ca');
   const isInValidityPeriod = nowMs >= facts.notBefore && nowMs <= facts.notAfter;
   const needsValidation =
     !isAuthority && trust !== 'distrusted' && status !== 'revoked' && isInValidityPeriod;
-  const validity = needsValidation ? await withTimeout(validate(known, validator), timeoutMs) : null;
+  const isFirstUse = trust === 'by-path' && isPinned(known);
+  const validity = needsValidation
+    ? await withTimeout(validate({ ...known, isPinned: isFirstUse }, validator), timeoutMs)
+    : null;
   const revoked = status === 'revoked' || validity === 'revoked';
   // An operator's trust holds until the CA revokes the certificate.
   const isGood = origin === 'directory' ? isListed(known) : validity === 'good';
@@ -64,13 +68,14 @@ export async function certificateRow(
     usable: !revoked && isInValidityPeriod && trust !== 'distrusted' && isTrusted && !undecided.has(id),
     ...(isBeingChecked ? { isBeingChecked } : {}),
     ...(isPast && needsValidation && origin !== 'own-ca' && { isRevocationUnknown: true }),
-    origin: origin === 'signed-mail' ? 'mail' : origin,
+    origin: origin === 'signed-mail' || origin === 'first-use' || origin === 'changed-key' ? 'mail' : origin,
+    ...(isFirstUse && { isTrustedOnFirstUse: true }),
   };
 }
 
 /** Validates the certificate. It is not used while its revocation status is unknown. */
 async function validate(
-  known: KnownCertificate,
+  known: EncryptionCandidate,
   validator: CertificateValidator,
 ): Promise<'good' | 'revoked' | 'not-trusted'> {
   if (known.trust === 'by-path' && (await validator.mayEncrypt(known).catch(() => false))) return 'good';
@@ -98,10 +103,14 @@ function algorithmText(type: string | undefined, details: AsymmetricKeyDetails |
   return type?.replace(/^ml-.*/, (name) => name.toUpperCase()) ?? 'unknown';
 }
 
-export async function partnerKeyRow(key: KnownPartnerKey, { nowMs }: RowDeps): Promise<CertificateRow> {
+export async function partnerKeyRow(
+  key: KnownPartnerKey,
+  { nowMs, isPinned }: RowDeps,
+): Promise<CertificateRow> {
   const { describeKey } = await openPgpKeys();
   const description = await describeKey(fromBase64Url(key.facts.publicKey), nowMs);
   const revoked = key.status === 'revoked' || description.status === 'revoked';
+  const isFirstUse = key.status === 'untrusted' && isPinned(key);
   return {
     id: `openpgp/${key.fingerprint}`,
     technology: 'openpgp',
@@ -116,9 +125,10 @@ export async function partnerKeyRow(key: KnownPartnerKey, { nowMs }: RowDeps): P
     notAfterMs: key.facts.expiresAt,
     trust: key.status === 'trusted' || key.status === 'distrusted' ? key.status : 'undecided',
     revoked,
-    usable: key.status === 'trusted' && description.status === 'valid',
+    usable: (key.status === 'trusted' || isFirstUse) && description.status === 'valid',
     origin: key.origin === 'autocrypt' ? 'mail' : key.origin,
     ...(key.origin === 'autocrypt' && { isAutocrypt: true }),
+    ...(isFirstUse && { isTrustedOnFirstUse: true }),
   };
 }
 

@@ -231,6 +231,18 @@ export const certificatesRouter = router({
     .input(z.strictObject({ domain: line(255).min(3), mark: z.enum(SUBADDRESS_SEPARATORS), reason }))
     .mutation(forwardTo((services) => services.certificates.chooseTagMark)),
 
+  firstUse: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.services.certificates.firstUse(),
+  ),
+
+  firstUseKeys: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' })
+    .input(z.strictObject(pageInput('address')))
+    .query(({ ctx, input }) => ctx.services.certificates.firstUseKeys(input)),
+
+  chooseFirstUse: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ domain: line(255).min(1), enabled: z.boolean().nullable(), reason }))
+    .mutation(forwardTo((services) => services.certificates.chooseFirstUse)),
+
   createKeys: change({
     access: 'certificates',
     scope: 'organisation',

@@ -44,6 +44,7 @@ import type {
   RevocationReason,
 } from './certificates-types.ts';
 import { createKeys, renewOwnKey } from './create-keys.ts';
+import { chooseFirstUse, firstUseSettings, listFirstUseKeys } from './first-use.ts';
 import { assignKey, chooseTagMark, reachOf } from './key-assignments.ts';
 import { recoverableKeys, recoverKeys } from './key-recovery.ts';
 import { findCertificate, fingerprintIn, isTrustedAuthority, ownAuthorities } from './known-certificates.ts';
@@ -77,6 +78,7 @@ export function certificatesService(deps: CertificatesDeps) {
       nowMs,
       isTrustedAuthority: (authority) => isTrustedAuthority(models, authority),
       isListed,
+      isPinned: (known) => models.partners.hasPinned(known),
       undecided,
       isPast: deps.past !== undefined,
     };
@@ -167,6 +169,12 @@ export function certificatesService(deps: CertificatesDeps) {
       assignKey(deps, { ...request, type: 'UnassignKey' }, by),
     /** Sets whether `name+tag@domain` uses the keys of `name@domain`. */
     chooseTagMark: chooseTagMark.bind(null, deps),
+    /** The domains whose users' first keys are trusted for encryption. */
+    firstUse: async () => firstUseSettings(deps),
+    /** Null removes a domain's own setting. Keys that were already accepted stay in use. */
+    chooseFirstUse: chooseFirstUse.bind(null, deps),
+    firstUseKeys: (request: PageRequest) =>
+      listFirstUseKeys(deps, request, { ...rowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
     /** Creates a user's keys now rather than on first use. Returns the new IDs. */
     createKeys: createKeys.bind(null, deps),
   };

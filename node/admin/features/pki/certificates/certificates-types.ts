@@ -32,6 +32,8 @@ export interface CertificateRow {
   readonly origin: 'own-ca' | 'own-key' | 'operator' | 'mail' | 'ldap' | 'directory' | 'dane' | 'wkd' | 'hkp';
   /** Set if it came in an Autocrypt header. `origin` is then `mail`, as for an attached key. */
   readonly isAutocrypt?: true;
+  /** It was trusted on first use, for encryption only, and no operator has decided on it since. */
+  readonly isTrustedOnFirstUse?: true;
 }
 
 /** What an external user's mail client supports, and the algorithms used as a result. */

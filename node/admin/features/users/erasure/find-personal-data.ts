@@ -6,6 +6,7 @@ import { isImported } from '#domain/pki/keys/key-record.ts';
 import { offlineSubject } from '#domain/pki/keys/sealed-secret.ts';
 import type { Erasable, ErasedKind, Remaining, RemainingKind } from '#domain/users/erasure/erasure.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
+import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ownKeyFor } from '#node/pki/ca/certified-keys.ts';
@@ -97,6 +98,17 @@ const assignedElsewhere = ({ reach }: ReadModels, key: string, address: string):
 
 export interface FindDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
+  readonly queryGateways: QueryGateways;
+}
+
+/** Certificates from untrusted CAs are not in the log. Each gateway deletes its own when it learns of the erasure. */
+async function inactiveCertificates({ queryGateways, models }: FindDeps, address: string): Promise<string[]> {
+  const erasedAtMs = models.erasures.lastOf(address)?.atMs ?? 0;
+  const found = (await queryGateways({ ask: 'inactive', address }))
+    .flatMap(({ sources }) => sources ?? [])
+    .flatMap(({ inactive = [] }) => inactive)
+    .filter(({ sha256, lastAtMs }) => lastAtMs > erasedAtMs && models.certificates.get(sha256) === null);
+  return [...new Set(found.map(({ sha256 }) => sha256))];
 }
 
 export interface PersonalData {
@@ -126,7 +138,7 @@ export async function findPersonalData(deps: FindDeps, address: string): Promise
       .map((item) => addressKey(item.address)),
     assignment: keys.assignments,
     'own-certificate': keys.ownCertificates,
-    certificate: keys.certificates,
+    certificate: [...keys.certificates, ...(await inactiveCertificates(deps, address))],
     'openpgp-key': keys.openPgpKeys,
     'private-key': keys.privateKeys.map(({ facts }) => facts.keyId),
     profile: addressIf(models.partners.ofAddress(address).address !== null),

@@ -9,7 +9,7 @@ export interface MailName {
   readonly messageId: string | null;
 }
 
-/** Data from a validly signed message whose signer is its sender. */
+/** Data from a message whose signer is its sender, and whose signature is valid unless `untrustedSigner` is set. */
 export interface SignerAnnouncement {
   /** Canonical. */
   readonly address: string;
@@ -20,6 +20,8 @@ export interface SignerAnnouncement {
   readonly signedAtMs: number | null;
   /** The certificate to encrypt replies to and all others in the message, DER; null if none is suitable. */
   readonly forAnswers: { readonly certificate: Uint8Array; readonly others: readonly Uint8Array[] } | null;
+  /** The signer's certificate, if the signature is intact but its CA is not trusted. */
+  readonly untrustedSigner?: Uint8Array;
   /** It came as an attachment, possibly of an unsigned message. */
   readonly isAttached?: boolean;
   readonly mail: MailName;
@@ -41,6 +43,20 @@ export interface SentKey extends DescribedKey {
   readonly signed: boolean;
   /** From the message's Date field. */
   readonly sentAtMs: number;
+  readonly mail: MailName;
+}
+
+/** An untrusted key in a message. `sent` is null for an OpenPGP key that is already stored. */
+export type OfferedKey = { readonly fingerprint: string } & (
+  | { readonly technology: 'smime'; readonly certificate: Uint8Array }
+  | { readonly technology: 'openpgp'; readonly sent: SentKey | null }
+);
+
+/** A key that signed a whole message from this address, for which `signingDomain` vouches with DKIM. */
+export interface FirstUseOffer {
+  readonly address: string;
+  readonly key: OfferedKey;
+  readonly signingDomain: string;
   readonly mail: MailName;
 }
 

@@ -7,6 +7,7 @@
 import type { Envelope, Zone } from '#domain/formats/smtp/envelope.ts';
 import type { HeldRecipient, OutgoingMail, ProtectedMail, ReturnedRecipient } from '#domain/mail/stages.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
+import type { FirstUseReport } from '#domain/pki/partners/first-use.ts';
 import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { RuleSetRef } from './requests.ts';
@@ -48,6 +49,8 @@ export interface MailReport {
   readonly ciphertexts?: readonly string[];
   /** The SPF, DKIM, DMARC and ARC results, if checked. */
   readonly checks?: CheckResults;
+  /** What trust on first use made of the sender's key; absent if it did not apply. */
+  readonly firstUse?: FirstUseReport;
   readonly recipients: readonly RecipientReport[];
   /** Queue ids of any reports to the sender. */
   readonly reports?: readonly string[];

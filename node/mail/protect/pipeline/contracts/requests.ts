@@ -19,6 +19,7 @@ import type { PdfPolicy } from '#domain/partners/pdf/pdf-policy.ts';
 import type { PdfSubjectCommands } from '#domain/partners/pdf/subject-commands.ts';
 import type { TemplateRecord } from '#domain/partners/pdf/template-record.ts';
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
+import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import type { FailedLookup, PersonFacts, SignMethod } from '#domain/policy/facts.ts';
@@ -36,7 +37,7 @@ import type { SigningKeys, SigningKeysRequest } from '#node/pki/keyring/signing-
 import type { TimeStampRequest, TimeStampResponse } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { ClockDoubt } from '#node/platform/clock/clock-watch.ts';
-import type { FoundKeys, SentKey, SignerAnnouncement } from './discovered-keys.ts';
+import type { FirstUseOffer, FoundKeys, SentKey, SignerAnnouncement } from './discovered-keys.ts';
 
 /** Whether an alert is sent (`tell`), suppressed (`silent`), or sent as the last one before a pause. */
 export type AlertQuota =
@@ -199,6 +200,10 @@ export interface Requests {
   announced: [SignerAnnouncement, null];
   /** Resolves immediately, like `announced`. */
   sentKey: [SentKey, null];
+  /** Whether trust on first use is enabled for the address, and the key is neither decided nor pinned. */
+  wantsFirstUse: [{ address: string; id: string }, boolean];
+  /** Resolves once an accepted key is recorded. */
+  firstUse: [FirstUseOffer, FirstUseOutcome];
   /** Whether all these keys (by SHA-256 or fingerprint) are stored. Waits a few seconds for imports in progress. */
   areKept: [{ ids: readonly string[] }, boolean];
   /** The sources to query for this address, in order, and the total time that a message waits for them. */

@@ -65,7 +65,7 @@ export async function unwrapWithIncludedKeys(
     return result;
   for (const key of updates) {
     const { fingerprint, origin, status } = key;
-    await context.ports.callMain('sentKey', {
+    const sent: SentKey = {
       address: from,
       fingerprint,
       origin,
@@ -74,7 +74,9 @@ export async function unwrapWithIncludedKeys(
       facts: factsOfPartnerKey(key),
       revoked: status === 'revoked',
       mail: context.mail,
-    });
+    };
+    context.offered?.push({ technology: 'openpgp', fingerprint, sent });
+    await context.ports.callMain('sentKey', sent);
   }
   return result;
 }

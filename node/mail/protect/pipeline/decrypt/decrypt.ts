@@ -24,6 +24,7 @@ import type { UnpackWinmail, WeakCipher } from '#domain/policy/rule-set.ts';
 import { clockInDoubt } from '#node/platform/clock/clock-watch.ts';
 import { entityOf, entityOfPieces, type MailContent } from '../content/content.ts';
 import { unpackedOnce, withoutWrapping } from '../content/winmail.ts';
+import type { OfferedKey } from '../contracts/discovered-keys.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse, PolicyContext, PolicySnapshot, RecipientKeys } from '../contracts/requests.ts';
 import { reportAttachedCertificates } from './attached-certificates.ts';
@@ -45,10 +46,18 @@ export function decryptMail(
   mail: ClassifiedMail,
   { facts, policyOf }: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
+  offered: OfferedKey[] = [],
 ): Promise<OpenedMail> {
   const addresses = new Set(mail.header.envelope.recipients.map(({ address }) => address));
   const recipients = facts.recipients.filter(({ address }) => addresses.has(address));
-  return openMail(mail, { ...facts, recipients }, (recipient) => policyOf(recipient).book.book, ports);
+  return openMail(
+    mail,
+    { ...facts, recipients },
+    (recipient) => policyOf(recipient).book.book,
+    ports,
+    undefined,
+    offered,
+  );
 }
 
 /** With `keysFor`, the message is an old one, from which no keys are learned. */
@@ -58,6 +67,7 @@ export async function openMail(
   policyFor: (recipient: string) => OpenPolicy,
   ports: UnwrapPorts,
   keysFor?: KeysFor,
+  offered: OfferedKey[] = [],
 ): Promise<OpenedMail> {
   const mail = received.facts.zone === 'outside' ? withoutWrapping(received) : received;
   const versions = new Map<string, Version>();
@@ -102,6 +112,7 @@ export async function openMail(
       atMs: verificationTime(mail.header.session.receivedAtMs, facts),
       knowledge: facts.clockDoubt ? null : facts.knowledge,
       budget,
+      offered,
       weakCiphers,
     };
     const opened = await (context.keysFor ? unwrapLayers : unwrapWithIncludedKeys)(mail, context);

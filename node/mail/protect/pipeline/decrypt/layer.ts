@@ -10,7 +10,7 @@ import type { DecompressionBudget } from '#node/formats/crypto/openpgp/open.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { MailContent } from '../content/content.ts';
-import type { MailName } from '../contracts/discovered-keys.ts';
+import type { MailName, OfferedKey } from '../contracts/discovered-keys.ts';
 import type { CallMain, DecryptKeys, RecipientKeys } from '../contracts/requests.ts';
 
 /** The encoded size. In a larger message, the entries of a thousand recipients make up a fifth at most. */
@@ -63,6 +63,8 @@ export interface UnwrapContext {
   /** The state version for cached signer validations (`FactsResponse.knowledge`); null disables caching. */
   readonly knowledge: string | null;
   readonly budget: DecompressionBudget;
+  /** Collects the untrusted keys in the message, for trust on first use. */
+  readonly offered?: OfferedKey[];
   /** The weak S/MIME ciphers that the rule set allows for decryption. */
   readonly weakCiphers: readonly WeakCipher[];
   /** Verify signatures but decrypt nothing. Set for a part next to untrusted HTML. */

@@ -27,12 +27,12 @@ export async function announce(callMain: CallMain, announced: SignerAnnouncement
   await callMain('announced', announced);
 }
 
-function summaryOf({ capabilities, certificate, forAnswers }: SignerAnnouncement): string {
+function summaryOf({ capabilities, certificate, forAnswers, untrustedSigner }: SignerAnnouncement): string {
   const octets = (parameters: Uint8Array | null): string =>
     parameters === null ? '' : Buffer.from(parameters).toString('hex');
   const algorithms = capabilities?.map(({ oid, parameters }) => `${oid}=${octets(parameters)}`) ?? [];
   const replyCertificate = forAnswers ? hash('sha256', forAnswers.certificate) : 'no certificate';
-  return `${certificate} ${replyCertificate} ${algorithms}`;
+  return `${certificate} ${replyCertificate} ${algorithms} ${untrustedSigner ? `untrusted ${forAnswers?.others.length}` : ''}`;
 }
 
 /**

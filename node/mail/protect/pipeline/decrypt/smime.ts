@@ -4,7 +4,7 @@
  * Plaintext goes to encrypted scratch space, where it is unreadable until the outcome is known.
  */
 
-import { domainOf } from '#domain/formats/address/address.ts';
+import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { inspect, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { windowOf } from '#domain/formats/mime/octets.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
@@ -169,13 +169,18 @@ async function signatureLayer(report: SignedReport, context: UnwrapContext): Pro
     },
     context,
   );
-  if (layer.outcome === 'valid' && signer && context.from !== null) {
+  const isOfSender = addressKey(layer.signer?.addresses[0] ?? '') === addressKey(context.from ?? '');
+  const untrusted = isIssuerUnknown && isOfSender ? signer?.certificate : null;
+  if (untrusted)
+    context.offered?.push({ technology: 'smime', fingerprint: untrusted.sha256, certificate: untrusted.der });
+  if ((layer.outcome === 'valid' || untrusted) && signer && context.from !== null) {
     await announce(context.ports.callMain, {
       address: context.from,
       capabilities: isUnchecked ? null : signer.capabilities,
       certificate: identity?.fingerprint ?? '',
       signedAtMs: signer.signingTimeMs,
       forAnswers: certificateForReplies(signer, report.certificates, context.from),
+      ...(untrusted && { untrustedSigner: untrusted.der }),
       mail: context.mail,
     });
   }

@@ -44,7 +44,12 @@ before(async () => {
       partial: [],
     }),
   };
-  parts = { ...stage.parts, queue, cluster: { view: async () => ({ mode: 'single' }) as ClusterView } };
+  parts = {
+    ...stage.parts,
+    queue,
+    queryGateways: async () => [],
+    cluster: { view: async () => ({ mode: 'single' }) as ClusterView },
+  };
   erasure = erasureService(parts);
   certificates = certificatesService(stage.parts);
 });

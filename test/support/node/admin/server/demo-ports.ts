@@ -678,6 +678,12 @@ export function demoPorts(state: DemoState): AdminServices {
       assign: async ({ to }, by) => done(`assign ${to}`, by),
       unassign: async ({ to }, by) => done(`unassign ${to}`, by),
       chooseTagMark: async ({ domain }, by) => done(`tags of ${domain}`, by),
+      firstUse: async () => [
+        { domain: '*', enabled: false },
+        { domain: 'partner.example', enabled: true },
+      ],
+      firstUseKeys: async () => ({ rows: [], total: 0 }),
+      chooseFirstUse: async ({ domain }, by) => done(`first use for ${domain}`, by),
       createKeys: async (_request, by) => {
         done('createKeys', by);
         return [`smime/${'1a'.repeat(32)}`];

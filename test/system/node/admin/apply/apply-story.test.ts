@@ -109,6 +109,7 @@ describe('sealgate apply', () => {
       mailChecks: { listeners: ['outside'], sealer: 'Example.org' },
       heldDigest: { time: '08:00', zone: 'Europe/Berlin', to: ['it@example.org'] },
       ownerNotices: !(await present()).ownerNotices,
+      trustOnFirstUse: { '*': true, 'Bank.example': false },
       seatLimit: 50,
       ruleBook,
       organisationRuleBooks: { town: ruleBook, first: DEFAULT_RULE_SET },

@@ -37,6 +37,7 @@ describe('the certificate list', () => {
       validator: validator as never,
       nowMs: 1000,
       isTrustedAuthority: () => assert.fail(),
+      isPinned: () => false,
       isListed: () => assert.fail(),
       undecided: new Set(),
     });
@@ -66,6 +67,7 @@ describe('the certificate list', () => {
     const rows = {
       nowMs: 1000,
       isTrustedAuthority: () => assert.fail(),
+      isPinned: () => false,
       isListed: () => assert.fail(),
       undecided: new Set<string>(),
     };

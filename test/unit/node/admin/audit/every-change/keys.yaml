@@ -117,10 +117,12 @@ partner/b@y.example:
   - PartnerCapabilitiesLearnt: { address: B@y.example, capabilities: [], certificate: aa, signedAt: 1 }
   - PartnerProfileChosen: &profile { address: B@y.example, profile: strong, capabilities: [] }
   - PartnerProfileChosen: { <<: *profile, form: { signForm: opaque } }
+  - KeyTrustedOnFirstUse: { address: B@y.example, key: smime/aa, signingDomain: y.example }
   - PartnerErased: {}
 reach/y.example:
   - KeyAssigned: { target: y.example, key: smime/aa }
   - TagMarkChosen: { target: y.example, mark: "-" }
+  - FirstUseChosen: { target: y.example, enabled: true }
   - KeyUnassigned: { target: y.example, key: smime/aa }
 key-search:
   - KeySearchSet:

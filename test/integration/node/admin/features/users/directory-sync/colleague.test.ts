@@ -398,6 +398,7 @@ describe('mail client certificates in the directory', () => {
       assert.deepEqual(models.certificates.ofAddress(address), []);
       const pendingImports: PendingKeys = new Map();
       const learn = certificateImporter({
+        keepInactive: () => {},
         ...{ models, pendingImports, node: 'gateway-1', nowMs: Date.now, log: pino({ level: 'silent' }) },
         validator: { pathToEncrypt: async () => ({ path: [certificate], problem: null }) },
         outbox: { record: (fact) => recordFact(gateway.ports.ledger, fact).then(() => 'recorded') },

@@ -1,0 +1,77 @@
+/** Trust on first use: the setting of each external domain, and the keys that were accepted. */
+
+import { canonicalDomain } from '#domain/formats/address/address.ts';
+import { EVERY_DOMAIN } from '#domain/pki/partners/first-use.ts';
+import { keyAssignmentDecider, keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
+import {
+  type Actor,
+  AdminRefusal,
+  type Page,
+  type PageRequest,
+} from '#node/admin/server/api/admin-request.ts';
+import { matches, paginate, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { rowById } from './certificate-list.ts';
+import type { RowDeps } from './certificate-rows.ts';
+import type { CertificateRow } from './certificates-types.ts';
+
+export interface FirstUseSetting {
+  /** An external domain, or `*` for all domains that are not listed. */
+  readonly domain: string;
+  readonly enabled: boolean;
+}
+
+export interface FirstUseKey {
+  readonly address: string;
+  readonly sinceMs: number;
+  readonly key: CertificateRow;
+}
+
+/** The default for all domains comes first, and is always present. */
+export function firstUseSettings({ models: { reach } }: ServiceDeps): FirstUseSetting[] {
+  const domains = [...reach.all()].flatMap(({ target: domain, firstUse: enabled = null }) =>
+    enabled === null || domain === EVERY_DOMAIN ? [] : [{ domain, enabled }],
+  );
+  const all = { domain: EVERY_DOMAIN, enabled: reach.trustsFirstUse(EVERY_DOMAIN) };
+  return [all, ...domains.sort((a, b) => a.domain.localeCompare(b.domain))];
+}
+
+export async function chooseFirstUse(
+  deps: ServiceDeps,
+  { domain, enabled }: { domain: string; enabled: boolean | null },
+  by: Actor,
+): Promise<void> {
+  const target = domain === EVERY_DOMAIN ? domain : canonicalDomain(domain.replace(/^@/, ''));
+  if (target === null) throw new AdminRefusal('malformed', `${domain} is not a domain name.`);
+  if (enabled && deps.models.people.domainOf(`@${target}`) !== null)
+    throw new AdminRefusal('not-allowed', `${target} is one of your own mail domains.`);
+  // The default is already off, so that needs no event.
+  const command = {
+    type: 'ChooseFirstUse',
+    target,
+    enabled: target === EVERY_DOMAIN ? enabled || null : enabled,
+  } as const;
+  await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), command, by);
+}
+
+/** Newest first. */
+export async function listFirstUseKeys(
+  deps: ServiceDeps,
+  request: PageRequest,
+  rows: RowDeps,
+): Promise<Page<FirstUseKey>> {
+  const all: { address: string; sinceMs: number; id: string }[] = [];
+  for (const { address, pinned } of deps.models.partners.all())
+    if (address !== null && pinned && matches(request.search, address))
+      all.push({ address, sinceMs: pinned.since, id: pinned.key });
+  const shown = paginate(
+    all.sort((a, b) => b.sinceMs - a.sinceMs),
+    request,
+  );
+  const found = await Promise.all(
+    shown.rows.map(async ({ id, ...row }) => {
+      const key = await rowById(deps, id, rows);
+      return key ? [{ ...row, key }] : [];
+    }),
+  );
+  return { rows: found.flat(), total: shown.total };
+}

@@ -1,0 +1,270 @@
+/**
+ * Replies are encrypted without an import: when a signer's CA is trusted later, and by trust on first use. OpenSSL and GnuPG play
+ * the external users.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
+import type { Conflict, ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
+import type { FirstUseKey } from '#node/admin/features/pki/certificates/first-use.ts';
+import type { Page } from '#node/admin/server/api/admin-request.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { DKIM_RECORD, withDkim } from '../../support/gateway/dkim-sender.ts';
+import { type DkimStage, dkimStage, publishRules } from '../../support/gateway/dkim-stage.ts';
+import { type GnupgPartner, gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
+import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
+import { type OpensslAuthority, opensslAuthority } from '../../support/gateway/openssl-authority.ts';
+import type { Gateway } from '../../support/gateway/run-gateway.ts';
+import { submit } from '../../support/gateway/submit.ts';
+import { until } from '../../support/gateway/until.ts';
+import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
+
+const alice = 'alice@example.org';
+const DOMAIN = 'partner.example';
+let stage: DkimStage;
+let gateway: Gateway;
+let later: OpensslAuthority;
+let theirs: OpensslAuthority;
+const gnupgs: GnupgPartner[] = [];
+
+before(async () => {
+  stage = await dkimStage();
+  gateway = stage.gateway;
+  await publishRules(gateway, [
+    {
+      name: 'pdf',
+      when: { subjectContains: 'as pdf' },
+      passes: [{ actions: [{ do: 'encrypt', methods: ['pdf'], otherwise: 'hold', headers: 'copied' }] }],
+    },
+    {
+      name: 'if possible',
+      when: { direction: 'outgoing' },
+      passes: [
+        {
+          actions: [
+            { do: 'sign', form: 'clear' },
+            { do: 'encrypt', methods: ['smime', 'openpgp'], otherwise: 'clear', headers: 'copied' },
+          ],
+        },
+      ],
+    },
+    ...DEFAULT_RULE_SET.rules.filter(({ name }) => name === 'Incoming'),
+  ]);
+  for (const domain of [DOMAIN, 'other.example'])
+    stage.resolver.add(`s._domainkey.${domain}. 60 IN TXT "${DKIM_RECORD}"`);
+  later = opensslAuthority('Later');
+  theirs = opensslAuthority('Theirs');
+});
+after(async () => {
+  await stage?.remove();
+  for (const one of [later, theirs, ...gnupgs]) one?.remove();
+});
+
+const change = <T>(name: string, input: object): Promise<T> =>
+  gateway.admin.change<T>(name, { ...input, reason: 'test' });
+const eventually = (condition: () => boolean | Promise<boolean>) =>
+  until(condition, 40_000, () => gateway.output());
+const conflicts = async (): Promise<string[]> =>
+  (await gateway.admin.query<Page<Conflict>>('certificates.conflicts', {})).rows.map(
+    ({ address }) => address,
+  );
+const accepted = async (search: string): Promise<FirstUseKey> =>
+  (await gateway.admin.query<Page<FirstUseKey>>('certificates.firstUseKeys', { search })).rows[0] ??
+  assert.fail(search);
+
+let mails = 0;
+/** The spool id of the last message whose key was accepted. */
+let lastAccepted = '';
+const nextSubject = (): string => `m${++mails}.`;
+type Compose = (subject: string) => string;
+
+/** Returns the subject tag, and what the trace says about first use. */
+async function receive(from: string, compose: Compose, signingDomain: string | null = DOMAIN) {
+  const subject = nextSubject();
+  const mail = signingDomain ? await withDkim(compose(subject), signingDomain) : compose(subject);
+  await submit(gateway.outsidePort, { from, to: [alice], mail });
+  const { text } = await gateway.arrival(alice, (one) => one.text.includes(` ${subject}\r\n`));
+  const spoolId = /with E?SMTP\w*\s+id\s+([^\s;]+)/.exec(text)?.[1];
+  let decision: MailTrace['decision'] | undefined;
+  await eventually(async () => {
+    const found = await gateway.admin.query<{ mail: MailTrace | null }>('mails.get', { spoolId });
+    decision = found.mail?.decision;
+    return Boolean(decision);
+  });
+  if (decision?.firstUse?.outcome === 'accepted') lastAccepted = spoolId ?? '';
+  return [/^Subject: \[(.*)\]/m.exec(text)?.[1], decision?.firstUse?.outcome];
+}
+
+async function reply(to: string, words = ''): Promise<CapturedMail> {
+  const id = nextSubject();
+  const mail = `From: ${alice}\r\nTo: ${to}\r\nSubject: ${words} reply\r\nMessage-ID: <${id}x@example.org>\r\n\r\nthe secret\r\n`;
+  await submit(gateway.insidePort, { from: alice, to: [to], mail });
+  const isReply = ({ recipients, text }: CapturedMail): boolean =>
+    recipients.includes(to) && (words !== '' || text.includes(`<${id}x@`));
+  await eventually(() => gateway.delivered.some(isReply));
+  return gateway.arrival(to, isReply);
+}
+const isReadable = async (to: string): Promise<boolean> => (await reply(to)).text.includes('the secret');
+const replyRead = async (authority: OpensslAuthority, name: string, to: string): Promise<string> =>
+  authority.decrypted(name, Buffer.from((await reply(to)).text, 'latin1'));
+
+function smime(authority: OpensslAuthority, by: string, from: string, use?: 'sign'): Compose {
+  authority.issue(by, from, use);
+  return (subject) => authority.signedMail({ by, from, to: alice, subject });
+}
+
+function gnupg(address: string): GnupgPartner {
+  gnupgs.push(gnupgPartner(address));
+  return gnupgs.at(-1)!;
+}
+
+const crlf = (text: Buffer): string => text.toString().replace(/\r?\n/g, '\r\n');
+
+function openPgp(from: string, owner: GnupgPartner, keyIn: 'file' | 'header', isSigned = true): Compose {
+  const text = 'Content-Type: text/plain\r\n\r\nhello\r\n';
+  const file = `Content-Type: application/pgp-keys\r\n\r\n${crlf(owner.run(['--armor', '--export']))}`;
+  const keydata = owner.run(['--export']).toString('base64').replace(/.{72}/g, '$&\r\n ').trim();
+  const autocrypt = keyIn === 'header' ? `Autocrypt: addr=${from}; keydata=\r\n ${keydata}\r\n` : '';
+  const part =
+    keyIn === 'header'
+      ? text
+      : `Content-Type: multipart/mixed; boundary=m\r\n\r\n--m\r\n${text}--m\r\n${file}--m--\r\n`;
+  const signature = `Content-Type: application/pgp-signature\r\n\r\n${crlf(owner.run(['--armor', '--detach-sign'], part))}`;
+  const signed = `Content-Type: multipart/signed; protocol="application/pgp-signature"; boundary=s\r\n\r\n--s\r\n${part}\r\n--s\r\n${signature}--s--\r\n`;
+  return (subject) =>
+    `From: ${from}\r\nTo: ${alice}\r\nSubject: ${subject}\r\n${autocrypt}MIME-Version: 1.0\r\n${isSigned ? signed : part}`;
+}
+
+const UNKNOWN = 'signed, issuer unknown';
+const NOT_VERIFIED = 'signed, key not verified';
+
+describe('a certificate from an untrusted CA', () => {
+  const [paul, gone] = [`paul@${DOMAIN}`, `gone@${DOMAIN}`];
+  const isKept = (address: string): boolean => {
+    const path = layoutOf(join(gateway.folder, 'data')).inactiveCertificates;
+    return existsSync(path) && readFileSync(path, 'utf8').includes(address);
+  };
+
+  it('has no effect, although the message has a DKIM signature', async () => {
+    assert.deepEqual(await receive(paul, smime(later, 'paul', paul)), [UNKNOWN, undefined]);
+    await receive(paul, smime(theirs, 'forged', paul), null);
+    await eventually(() => isKept(paul));
+    assert.ok(await isReadable(paul));
+  });
+
+  it('is erased with its owner', async () => {
+    await receive(gone, smime(later, 'gone', gone));
+    await eventually(() => isKept(gone));
+    await change('erasure.erase', { address: gone, confirm: gone, despiteWaiting: true });
+    await eventually(() => !isKept(gone));
+  });
+
+  it('is used for the very next reply once its root is trusted', async () => {
+    const file = { fileName: 'root.pem', base64: later.root.toString('base64') };
+    const { entries } = await change<ImportReport>('certificates.import', file);
+    await change('certificates.setTrust', { id: entries[0]?.id, trust: 'trusted' });
+    assert.match(await replyRead(later, 'paul', paul), /the secret/);
+    assert.deepEqual(await conflicts(), []);
+    assert.ok(await isReadable(gone));
+  });
+});
+
+describe('trust on first use', () => {
+  const [sam, pia] = [`sam@${DOMAIN}`, `pia@${DOMAIN}`];
+
+  it('accepts a certificate only with aligned DKIM, and only for encryption', async () => {
+    await change('certificates.chooseFirstUse', { domain: '*', enabled: true });
+    const signed = smime(theirs, 'sam', sam);
+    assert.deepEqual(await receive(sam, signed, null), [UNKNOWN, 'dkim-missing']);
+    assert.deepEqual(await receive(sam, signed, 'other.example'), [UNKNOWN, 'dkim-not-aligned']);
+    assert.ok(await isReadable(sam));
+    assert.deepEqual(await receive(sam, signed), [UNKNOWN, 'accepted']);
+    assert.match(await replyRead(theirs, 'sam', sam), /the secret/);
+    assert.deepEqual(await receive(sam, signed), [UNKNOWN, undefined]);
+    const { key } = await accepted(sam);
+    assert.deepEqual([key.isTrustedOnFirstUse, key.usable, key.trust], [true, true, 'undecided']);
+  });
+
+  it('accepts a renewal with the same key', async () => {
+    const before = (await accepted(sam)).key.id;
+    const renew =
+      'x509 -req -in csr -extfile extensions -CA issuing.pem -CAkey issuing.key -set_serial 7'.split(' ');
+    theirs.run([...renew, '-days', '60', '-out', 'sam.pem']);
+    const signed: Compose = (subject) => theirs.signedMail({ by: 'sam', from: sam, to: alice, subject });
+    assert.deepEqual(await receive(sam, signed), [UNKNOWN, 'accepted']);
+    assert.notEqual((await accepted(sam)).key.id, before);
+    assert.deepEqual(await conflicts(), []);
+  });
+
+  it('leaves a changed certificate to an operator, also after the first is distrusted', async () => {
+    const changed = smime(theirs, 'sam2', sam);
+    assert.deepEqual(await receive(sam, changed), [UNKNOWN, 'changed']);
+    assert.match(await replyRead(theirs, 'sam', sam), /the secret/);
+    await change('certificates.setTrust', { id: (await accepted(sam)).key.id, trust: 'distrusted' });
+    assert.deepEqual(await receive(sam, changed), [UNKNOWN, 'changed']);
+    assert.ok(await isReadable(sam));
+    assert.deepEqual(await conflicts(), [sam]);
+  });
+
+  it('accepts an OpenPGP key that signed, although a stranger sent another first', async () => {
+    const [stranger, owner] = [gnupg(pia), gnupg(pia)];
+    assert.deepEqual(await receive(pia, openPgp(pia, stranger, 'file', false)), [undefined, 'not-signed']);
+    assert.deepEqual(await receive(pia, openPgp(pia, owner, 'header')), [NOT_VERIFIED, 'accepted']);
+    assert.deepEqual(await receive(pia, openPgp(pia, stranger, 'file')), [NOT_VERIFIED, 'changed']);
+    assert.deepEqual(await receive(pia, openPgp(pia, owner, 'file')), [NOT_VERIFIED, undefined]);
+    assert.match(owner.decrypt((await reply(pia)).text).output, /the secret/);
+    assert.deepEqual((await conflicts()).sort(), [pia, sam]);
+  });
+
+  it('never displaces a key of the other kind, a PDF password or a domain key', async () => {
+    assert.deepEqual(await receive(pia, smime(theirs, 'pia', pia)), [UNKNOWN, 'has-key']);
+    const reader = `reader@${DOMAIN}`;
+    await reply(reader, 'as pdf');
+    assert.deepEqual(await receive(reader, smime(theirs, 'reader', reader)), [UNKNOWN, 'has-password']);
+    await change('certificates.assign', { id: (await accepted(pia)).key.id, to: 'other.example' });
+    const olga = 'olga@other.example';
+    assert.deepEqual(await receive(olga, smime(theirs, 'olga', olga), 'other.example'), [UNKNOWN, 'has-key']);
+  });
+
+  it('does not accept a certificate that only signs', async () => {
+    const sid = `sid@${DOMAIN}`;
+    assert.deepEqual(await receive(sid, smime(theirs, 'sid', sid, 'sign')), [UNKNOWN, 'unusable']);
+  });
+
+  it('stops using a key that its owner revokes', async () => {
+    const rita = `rita@${DOMAIN}`;
+    const owner = gnupg(rita);
+    assert.deepEqual(await receive(rita, openPgp(rita, owner, 'file')), [NOT_VERIFIED, 'accepted']);
+    const { fingerprint } = (await accepted(rita)).key;
+    const signedEarlier = openPgp(rita, owner, 'file');
+    const revocation = readFileSync(
+      `${owner.folder}/openpgp-revocs.d/${fingerprint.toUpperCase()}.rev`,
+      'utf8',
+    );
+    owner.run(['--import'], revocation.replace(':-----BEGIN', '-----BEGIN'));
+    const file = `Content-Type: application/pgp-keys\r\n\r\n${crlf(owner.run(['--armor', '--export']))}`;
+    await receive(rita, (subject) => `From: ${rita}\r\nTo: ${alice}\r\nSubject: ${subject}\r\n${file}`);
+    await eventually(async () => (await accepted(rita)).key.revoked);
+    assert.ok(await isReadable(rita));
+    assert.deepEqual(await receive(rita, signedEarlier), ['signature NOT valid', undefined]);
+  });
+
+  it('accepts nothing for a domain that is turned off, and keeps what it has accepted', async () => {
+    const run = cli('--config', gateway.settingsFile);
+    const settings = await good(run('certs', 'first-use', DOMAIN, 'off', '--reason', 'test'));
+    assert.match(settings, /^\* +on\npartner\.example +off$/m);
+    assert.match(await good(run('certs', 'first-use-keys')), /pia@partner\.example .* trusted on first use/);
+    assert.match(
+      await good(run('trace', lastAccepted)),
+      /signed, key not verified\ntrust on first use, openpgp\/\w+: The key was accepted/,
+    );
+    const tom = `tom@${DOMAIN}`;
+    assert.deepEqual(await receive(tom, smime(theirs, 'tom', tom)), [UNKNOWN, undefined]);
+    assert.deepEqual([await isReadable(tom), await isReadable(pia)], [true, false]);
+  });
+});

@@ -1,0 +1,54 @@
+/** Only a DKIM signature by the sender's own domain, over the whole message, vouches for a first key. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import { alignedSignature } from '#node/mail/dkim/aligned-signature.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { DKIM_RECORD, withDkim } from '../../../../support/gateway/dkim-sender.ts';
+
+const DOMAIN = 'lab.partner.example';
+const mailOf = (preamble = ''): string =>
+  `From: bob@${DOMAIN}\r\nTo: a@example.org\r\nSubject: s\r\nContent-Type: multipart/mixed; boundary=x\r\n\r\n` +
+  `${preamble}--x\r\n\r\nhello\r\n--x--\r\n`;
+
+async function resultOf(mail: string, record: string | null = DKIM_RECORD): Promise<string> {
+  const octets = octetsOf(Buffer.from(mail));
+  const parsed = parseMime(octets);
+  assert.ok(parsed.kind === 'continue');
+  const response =
+    record === null ? { kind: 'failed', detail: 'timeout' } : { kind: 'ok', records: [[record]] };
+  const fetch = { dnsRecords: async () => response } as unknown as FetchPort;
+  const result = await alignedSignature({ octets, entity: parsed.mail }, `bob@${DOMAIN}`, fetch);
+  return 'fault' in result ? result.fault : result.signingDomain;
+}
+
+it('accepts the From domain or a parent, and no other', async () => {
+  for (const domain of [DOMAIN, 'partner.example'])
+    assert.equal(await resultOf(await withDkim(mailOf(), domain)), domain);
+  for (const domain of [`news.${DOMAIN}`, 'ner.example', 'other.example'])
+    assert.equal(await resultOf(await withDkim(mailOf(), domain)), 'dkim-not-aligned');
+});
+
+it('does not believe the results of other servers', async () => {
+  assert.equal(
+    await resultOf(`Authentication-Results: mx; dkim=pass header.d=${DOMAIN}\r\n${mailOf()}`),
+    'dkim-missing',
+  );
+});
+
+it('tells a modified message or a testing key from a DNS failure', async () => {
+  const signed = await withDkim(mailOf(), DOMAIN);
+  assert.equal(await resultOf(signed.replace('hello', 'other')), 'dkim-failed');
+  assert.equal(await resultOf(signed, `${DKIM_RECORD}; t=y`), 'dkim-failed');
+  assert.equal(await resultOf(signed, null), 'dkim-unavailable');
+});
+
+it('rejects a length limit, and parts that could be quoted text', async () => {
+  assert.equal(await resultOf(await withDkim(mailOf(), DOMAIN, { maxBodyLength: 5 })), 'dkim-partial');
+  const quoted = mailOf('Please see the message that I forward below.\r\n'.repeat(6));
+  assert.equal(await resultOf(await withDkim(quoted, DOMAIN)), 'dkim-partial');
+  const covered = await withDkim(quoted, DOMAIN, { headerList: 'From:Content-Type' });
+  assert.equal(await resultOf(covered), DOMAIN);
+  assert.equal(await resultOf(`Content-Type: multipart/mixed; boundary=x\r\n${covered}`), 'dkim-partial');
+});
