@@ -2,6 +2,7 @@
  * The sections of the gateway's state for certificates, keys and CAs. A `…Mark` field is a short digest that reveals a change.
  */
 import { revokedEntries } from '#domain/pki/certificates/authority.ts';
+import { hasSealedCopy } from '#domain/pki/keys/key-record.ts';
 import type { Capability } from '#domain/pki/partners/partner.ts';
 import type { ReadModels } from './read-models.ts';
 import { type StateRow, shortDigest } from './state-row.ts';
@@ -62,6 +63,7 @@ export const KEY_ROWS = {
       sinceMs: since,
       keyMark: shortDigest(facts.publicKey),
       inHsmOf: facts.resident ? Object.keys(facts.resident) : null,
+      sealedCopy: hasSealedCopy(facts),
     })),
   authorities: (models) =>
     [...models.authorities.authorities()].map(({ facts, revoked, crl, crlIsDue, keyIsAway = false }) => ({

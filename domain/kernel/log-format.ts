@@ -89,6 +89,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'PdfPasswordSet:3 ' +
       'FirstUseChosen KeyTrustedOnFirstUse ' +
       'ExternalIssuerSet:2 ExternalIssuerRemoved:2 ' +
+      'KeyGenerated:3 KeyMovedToHsm KeyResidenceChosen:2 KeySecretErased ' +
       'SharedCertificateUploaded SharedCertificateRemoved SharedCertificateOrdered SharedCertificateOrderEnded ' +
       'SharedCertificateAttemptBegun SharedCertificateAttemptFailed SharedCertificateIssued ServerCertificateRemoved ' +
       'SettingsSharingEnabled SharedSettingsChanged SharedSettingsRolledBack ' +

@@ -20,6 +20,9 @@ export type KeyOwner =
 /** The PKCS#11 URI (RFC 7512) of an HSM key on each gateway that can reach it. Empty while no gateway has access to its token. */
 export type HsmKeyUris = Readonly<Record<string, string>>;
 
+/** For an OpenPGP key in an HSM: the id in the token of the primary key and of each subkey, by fingerprint. */
+export type HsmParts = Readonly<Record<string, string>>;
+
 export interface KeyFacts {
   readonly keyId: string;
   readonly technology: 'smime' | 'openpgp';
@@ -31,8 +34,14 @@ export interface KeyFacts {
   readonly fingerprint?: string;
   /** Absent if the key was generated in an HSM and exists only there. */
   readonly secret?: RecordedSecret;
-  /** If set, only these HSMs perform the key's operations. Any secret recorded earlier has been erased. */
+  /** If set, only these HSMs perform the key's operations. A secret recorded earlier serves only to fill further tokens. */
   readonly resident?: HsmKeyUris;
+  /** A gateway has a URI for such a key only if its token has all the parts. */
+  readonly hsmParts?: HsmParts;
+  /** The data key of `secret` has been deleted, so the key exists only in HSMs and in older backups. */
+  readonly secretErased?: true;
+  /** The key was imported, and has since been renewed in an HSM. */
+  readonly imported?: true;
 }
 
 /** The subject whose data key seals the secret. That data key is erased with the owner. */
@@ -41,11 +50,18 @@ export const subjectOf = (owner: KeyOwner): string =>
 
 /** An imported key has its own subject, because its owner is not yet known when the secret is sealed. */
 export const importSubject = (keyId: string): string => `import/${keyId}`;
-export const isImported = ({ secret }: KeyFacts): boolean => secret?.subject.startsWith('import/') ?? false;
+export const isImported = ({ secret, imported }: KeyFacts): boolean =>
+  imported ?? secret?.subject.startsWith('import/') ?? false;
+
+export const hasSealedCopy = ({ secret, secretErased }: KeyFacts): boolean =>
+  secret !== undefined && !secretErased;
 
 export type KeyCommand = Timed<
   | ({ type: 'RecordGeneratedKey' } & KeyFacts)
   | ({ type: 'RecordImportedKey'; origin: KeyImportOrigin } & KeyFacts)
+  /** The key has been copied into this gateway's token and works there. */
+  | { type: 'MoveKeyToHsm'; gateway: string; uri: string; hsmParts?: HsmParts }
+  | { type: 'RecordSecretErasure' }
   /** A gateway can reach the HSM key at this URI. */
   | { type: 'AddKeyHandle'; gateway: string; uri: string }
   /** This gateway's HSM no longer has the key. */
@@ -69,6 +85,8 @@ export type KeyEvent = Timed<
   | ({ type: 'KeyImported'; origin: KeyImportOrigin } & KeyFacts)
   /** OpenPGP: the same key after it was extended, certified or revoked. */
   | { type: 'KeyUpdated'; publicKey: Base64Url }
+  | { type: 'KeyMovedToHsm'; gateway: string; uri: string; hsmParts?: HsmParts }
+  | { type: 'KeySecretErased' }
   | { type: 'KeyHandleAdded'; gateway: string; uri: string }
   | { type: 'KeyHandleWithdrawn'; gateway: string }
   | { type: 'KeyRetired' }
@@ -85,7 +103,9 @@ export type KeyRecord =
 export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefusal> = {
   zero: { status: 'absent' },
   schemas: {
-    KeyGenerated: 2,
+    KeyGenerated: 3,
+    KeyMovedToHsm: 1,
+    KeySecretErased: 1,
     KeyHandleAdded: 1,
     KeyHandleWithdrawn: 1,
     KeyImported: 1,
@@ -94,7 +114,10 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     KeyErased: 1,
     KeyRevoked: 1,
   },
-  schemaOf: (event) => (event.type === 'KeyGenerated' && event.resident ? 2 : 1),
+  schemaOf: (event) => {
+    if (event.type !== 'KeyGenerated' || !event.resident) return 1;
+    return event.hsmParts ? 3 : 2;
+  },
 
   decide(command, key) {
     if (command.type === 'RecordGeneratedKey') {
@@ -108,6 +131,13 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     if (key.status === 'absent') return command.type === 'EraseKey' ? accept() : refuse('unknown');
     const { at } = command;
     switch (command.type) {
+      case 'MoveKeyToHsm': {
+        const { gateway, uri, hsmParts } = command;
+        if (key.facts.resident) return accept();
+        return accept({ type: 'KeyMovedToHsm', gateway, uri, ...(hsmParts && { hsmParts }), at });
+      }
+      case 'RecordSecretErasure':
+        return hasSealedCopy(key.facts) ? accept({ type: 'KeySecretErased', at }) : accept();
       case 'AddKeyHandle': {
         const { gateway, uri } = command;
         if (key.facts.resident?.[gateway] === uri) return accept();
@@ -143,6 +173,15 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
     }
     if (key.status === 'absent') return key;
     switch (event.type) {
+      case 'KeyMovedToHsm': {
+        const { gateway, uri, hsmParts } = event;
+        return {
+          ...key,
+          facts: { ...key.facts, resident: { [gateway]: uri }, ...(hsmParts && { hsmParts }) },
+        };
+      }
+      case 'KeySecretErased':
+        return { ...key, facts: { ...key.facts, secretErased: true } };
       case 'KeyHandleAdded': {
         const resident = { ...key.facts.resident, [event.gateway]: event.uri };
         return { ...key, facts: { ...key.facts, resident } };
@@ -164,7 +203,8 @@ export const keyRecordDecider: Decider<KeyCommand, KeyEvent, KeyRecord, KeyRefus
 };
 
 function factsOf(source: KeyFacts): KeyFacts {
-  const { keyId, technology, usage, owner, publicKey, fingerprint, secret, resident } = source;
+  const { keyId, technology, usage, owner, publicKey, fingerprint, secret, resident, hsmParts, imported } =
+    source;
   return {
     keyId,
     technology,
@@ -174,5 +214,7 @@ function factsOf(source: KeyFacts): KeyFacts {
     ...(fingerprint !== undefined && { fingerprint }),
     ...(secret !== undefined && { secret }),
     ...(resident !== undefined && { resident }),
+    ...(hsmParts !== undefined && { hsmParts }),
+    ...(imported !== undefined && { imported }),
   };
 }

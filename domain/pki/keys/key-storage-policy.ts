@@ -2,12 +2,15 @@
  * Which new private keys are generated and kept in the hardware security module (HSM). All others are sealed in the
  * log.
  *
- * One stream for all gateways. A key's "residence" is where it is stored. Existing keys are not moved.
+ * One stream for all gateways. A key's "residence" is where it is stored. The policy does not move existing keys.
  */
 import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 import type { KeyFacts } from './key-record.ts';
 
 export const KEY_RESIDENCE_STREAM = 'key-residence';
+
+export const HSM_OPENPGP_ALGORITHMS = ['rsa3072', 'rsa4096', 'nistp256', 'nistp384', 'curve25519'] as const;
+export type HsmOpenPgpAlgorithm = (typeof HSM_OPENPGP_ALGORITHMS)[number];
 
 /** For each kind of key, whether new ones live in the HSM. */
 export interface KeyResidence {
@@ -18,6 +21,8 @@ export interface KeyResidence {
   readonly decryption: boolean;
   /** DKIM keys. While the HSM is unavailable, the domain cannot send any mail, with or without a user's signature. */
   readonly dkim: boolean;
+  /** If set, OpenPGP keys are generated in the HSM, with this algorithm. The other fields do not apply to them. */
+  readonly openpgp?: HsmOpenPgpAlgorithm;
 }
 
 const ALL_IN_LOG: KeyResidence = { authorities: false, signing: false, decryption: false, dkim: false };
@@ -28,34 +33,35 @@ export type KeyResidenceChosen = Timed<{ type: 'KeyResidenceChosen' } & KeyResid
 
 export const keyResidenceDecider: Decider<ChooseKeyResidence, KeyResidenceChosen, KeyResidence> = {
   zero: ALL_IN_LOG,
-  decide({ authorities, signing, decryption, dkim, at }, before) {
-    const isSame =
-      authorities === before.authorities &&
-      signing === before.signing &&
-      decryption === before.decryption &&
-      dkim === before.dkim;
-    if (isSame) return accept();
-    return accept({ type: 'KeyResidenceChosen', authorities, signing, decryption, dkim, at });
+  decide(command, before) {
+    const chosen = choiceOf(command);
+    if (JSON.stringify(chosen) === JSON.stringify(choiceOf(before))) return accept();
+    return accept({ type: 'KeyResidenceChosen', ...chosen, at: command.at });
   },
-  evolve: (_, { authorities, signing, decryption, dkim }) => ({ authorities, signing, decryption, dkim }),
-  schemas: { KeyResidenceChosen: 1 },
+  evolve: (_, event) => choiceOf(event),
+  schemas: { KeyResidenceChosen: 2 },
+  schemaOf: (event) => (event.openpgp ? 2 : 1),
 };
 
-/** A key that both signs and decrypts counts as a decryption key. */
-export function isMadeInHsm(
-  policy: KeyResidence,
-  { usage, owner }: Pick<KeyFacts, 'usage' | 'owner'>,
-): boolean {
-  switch (usage) {
-    case 'authority':
-      return policy.authorities;
-    case 'sign':
-      return owner.kind === 'person' ? policy.signing : policy.dkim;
-    case 'encrypt':
-    case 'both':
-      return policy.decryption;
-  }
+function choiceOf({ authorities, signing, decryption, dkim, openpgp }: KeyResidence): KeyResidence {
+  return { authorities, signing, decryption, dkim, ...(openpgp && { openpgp }) };
 }
+
+export const HSM_KEY_KINDS = ['authorities', 'signing', 'decryption', 'dkim', 'openpgp'] as const;
+export type HsmKeyKind = (typeof HSM_KEY_KINDS)[number];
+
+/** A key that both signs and decrypts counts as a decryption key. */
+export function kindOfKey({
+  usage,
+  owner,
+}: Pick<KeyFacts, 'usage' | 'owner'>): Exclude<HsmKeyKind, 'openpgp'> {
+  if (usage === 'authority') return 'authorities';
+  if (usage === 'sign') return owner.kind === 'person' ? 'signing' : 'dkim';
+  return 'decryption';
+}
+
+export const isMadeInHsm = (policy: KeyResidence, key: Pick<KeyFacts, 'usage' | 'owner'>): boolean =>
+  policy[kindOfKey(key)];
 
 /** Whether the policy requires separate keys for signing and decryption. */
 export const separatesKeys = ({ signing, decryption }: KeyResidence): boolean => signing !== decryption;

@@ -74,7 +74,7 @@ async function testKey(layout: Layout, log: LevelEventLog, node: string): Promis
       if (error instanceof KeysError && error.code === 'no-such-key') return null; // Erased.
       throw error;
     });
-    if (storedKey?.form === 'resident') found = 'in-hsm';
+    if (storedKey && 'residence' in storedKey) found = 'in-hsm';
     if (storedKey?.form !== 'pkcs8' || !['rsa', 'ec'].includes(storedKey.key.asymmetricKeyType ?? ''))
       continue;
     const recorded = createPublicKey({ key: await keys.publicKeyOf(keyId), format: 'der', type: 'spki' });

@@ -12,7 +12,6 @@ import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
 import { type KeyEvent, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import type { OpenPgpSigner } from '#node/formats/crypto/openpgp/signature-packet.ts';
 import { attributeValues } from '#node/formats/crypto/x509/distinguished-name.ts';
@@ -27,6 +26,7 @@ import {
   toNewEvent,
 } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { generateOpenPgpKey } from './generate-key.ts';
 import { readAuthority } from './own-authority.ts';
 
 const OWNER = { kind: 'authority', id: 'openpgp' } as const;
@@ -34,7 +34,10 @@ const SUBJECT = `authority/${OWNER.id}`;
 
 export interface CompanyKeyPorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly keys: Pick<KeysPort, 'generateOpenPgp' | 'extendOpenPgp' | 'openPgpSign'>;
+  readonly keys: Pick<
+    KeysPort,
+    'generateOpenPgp' | 'extendOpenPgp' | 'generateOpenPgpInHsm' | 'extendOpenPgpInHsm' | 'openPgpSign'
+  >;
 }
 
 /** Returns null while the key cannot be recorded, as with older gateways in the cluster. User keys are then not certified. */
@@ -62,9 +65,8 @@ export async function companyCertifier(
 async function createCompanyKey(ports: CompanyKeyPorts, meta: CommandMeta, version: number): Promise<void> {
   const keyId = randomUUID();
   const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
-  const created = await ports.keys.generateOpenPgp({
+  const created = await generateOpenPgpKey(ports, {
     userId: { name: `${await companyName(ports)} (certifies keys)` },
-    algorithm: 'curve25519',
     certifiesOnly: true,
     subject: SUBJECT,
     eventRef,
@@ -78,7 +80,7 @@ async function createCompanyKey(ports: CompanyKeyPorts, meta: CommandMeta, versi
     owner: OWNER,
     publicKey: toBase64Url(created.publicKey),
     fingerprint: created.fingerprint,
-    secret: recordSecret(created.secret),
+    ...created.storage,
     at: meta.atMs,
   };
   const chosen = { type: 'CompanyKeyChosen', keyId, at: meta.atMs } as const;

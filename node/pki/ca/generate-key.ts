@@ -23,7 +23,7 @@ import {
   keyResidenceDecider,
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
-import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
+import type { KeyAlgorithm, KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 
@@ -33,6 +33,8 @@ export interface KeyToRecord {
   /** The event, at position `index` of the request's batch. Its stream is new, so it needs no expected version. */
   draft(index: number): NewEvent;
 }
+
+export type KeyStorage = Pick<KeyFacts, 'secret' | 'resident' | 'hsmParts' | 'imported'>;
 
 /** Most HSMs do not support the other types (Ed25519, post-quantum), so those are sealed in the log. */
 const HSM_KEY_TYPES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
@@ -73,6 +75,29 @@ export async function generateKey(
     draft: (index) =>
       toNewEvent(keyRecordDecider, stream, { type: 'KeyGenerated', ...facts, at: meta.atMs }, meta, index),
   };
+}
+
+/** Generates an OpenPGP key where the key storage policy requires. `storage` is what its record says about that. */
+export async function generateOpenPgpKey(
+  ports: Pick<CaPorts, 'ledger'> & {
+    readonly keys: Pick<KeysPort, 'generateOpenPgp' | 'generateOpenPgpInHsm'>;
+  },
+  { subject, ...request }: Omit<Parameters<KeysPort['generateOpenPgp']>[0], 'algorithm'>,
+): Promise<{ publicKey: Uint8Array; fingerprint: string; storage: KeyStorage }> {
+  const { openpgp: algorithm } = await readKeyStoragePolicy(ports);
+  if (algorithm) {
+    const { publicKey, fingerprint, ...storage } = await ports.keys.generateOpenPgpInHsm({
+      ...request,
+      algorithm,
+    });
+    return { publicKey, fingerprint, storage };
+  }
+  const { publicKey, fingerprint, secret } = await ports.keys.generateOpenPgp({
+    ...request,
+    subject,
+    algorithm: 'curve25519',
+  });
+  return { publicKey, fingerprint, storage: { secret: recordSecret(secret) } };
 }
 
 /** The events of several new keys and certificates, numbered consecutively from `from` within the request's batch. */

@@ -31,6 +31,7 @@ import {
   keyWithSubkey,
   withExtendedExpiry,
 } from '#node/formats/crypto/openpgp/lazy-keys.ts';
+import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import {
   type CommandMeta,
   errorCode,
@@ -39,6 +40,7 @@ import {
   tryAppend,
 } from '#node/storage/ledger/execute.ts';
 import { type CompanyKeyPorts, companyCertifier } from './company-key.ts';
+import { generateOpenPgpKey, type KeyStorage } from './generate-key.ts';
 
 const RENEW_BEFORE_MS = 30 * DAY_MS; // Recipients get the next key while the old one still works.
 
@@ -84,9 +86,8 @@ export async function provisionOpenPgpKey(
     if (enrolled.kind === 'refused') return enrolled;
     const keyId = randomUUID();
     const eventRef = { stream: keyStream(keyId), version: 1, kind: 'KeyGenerated' };
-    const created = await ports.keys.generateOpenPgp({
+    const created = await generateOpenPgpKey(ports, {
       userId: { name, address },
-      algorithm: 'curve25519',
       subject: `person/${address}`,
       eventRef,
       expiresInSeconds: VALIDITY_MS / 1000,
@@ -103,7 +104,7 @@ export async function provisionOpenPgpKey(
       owner: { kind: 'person', address },
       publicKey: toBase64Url(publicKey),
       fingerprint: created.fingerprint,
-      secret: recordSecret(created.secret),
+      ...created.storage,
       at: meta.atMs,
     };
     const notAfter = meta.atMs + VALIDITY_MS;
@@ -145,7 +146,8 @@ export async function renewOpenPgpKey(
       const key = foldStream(keyRecordDecider, stored);
       return key.status === 'active' ? [{ facts: key.facts, version: stored.length }] : [];
     });
-    const [first] = current;
+    // A key that is in an HSM for one owner is never sealed in the log again.
+    const first = current.find(({ facts }) => facts.resident) ?? current[0];
     if (!first) return false;
     const records = current.map(({ facts }) => facts);
     const drafts = await renewal(ports, first.facts, records, meta);
@@ -161,28 +163,30 @@ async function renewal(
   records: readonly KeyFacts[],
   meta: CommandMeta,
 ): Promise<NewEvent[]> {
-  const kind = isImported(key) ? 'KeyImported' : 'KeyGenerated';
+  const kind = isImported(key) && !key.resident ? 'KeyImported' : 'KeyGenerated';
   const renewed = records.map((facts) => {
     const keyId = randomUUID();
     const subject = isImported(facts) ? importSubject(keyId) : subjectOf(facts.owner);
     return { facts, keyId, subject, eventRef: { stream: keyStream(keyId), version: 1, kind } };
   });
   const destinations = renewed.map(({ subject, eventRef }) => ({ subject, eventRef }));
-  const { subkey, secrets } = await ports.keys.extendOpenPgp({ keyId: key.keyId, destinations });
+  const { subkey, storages } = await addSubkey(ports, key, destinations);
   const { publicKey, notAfter } = await renewedPublicKey(ports, key, subkey, meta);
   const drafts: NewEvent[] = [];
   for (const [i, { facts, keyId, eventRef }] of renewed.entries()) {
+    const { secret: _, resident: __, hsmParts: ___, ...unchanged } = facts;
     const recorded = {
-      ...facts,
+      ...unchanged,
       keyId,
       usage: facts.usage === 'sign' ? 'both' : facts.usage,
       publicKey: toBase64Url(publicKey),
-      secret: recordSecret(secrets[i]!),
+      ...storages[i],
       at: meta.atMs,
     } as const;
-    const command: KeyCommand = isImported(facts)
-      ? { type: 'RecordImportedKey', origin: 'openpgp', ...recorded }
-      : { type: 'RecordGeneratedKey', ...recorded };
+    const command: KeyCommand =
+      kind === 'KeyImported'
+        ? { type: 'RecordImportedKey', origin: 'openpgp', ...recorded }
+        : { type: 'RecordGeneratedKey', ...recorded };
     const decision = keyRecordDecider.decide(command, keyRecordDecider.zero);
     if (decision.kind === 'refused') throw new Error('a renewed key was refused');
     for (const event of decision.events)
@@ -196,6 +200,25 @@ async function renewal(
     drafts.push(toNewEvent(keyRecordDecider, keyStream(facts.keyId), retired, meta, drafts.length));
   }
   return drafts;
+}
+
+/** The subkey is generated where the key is. Returns what each renewed record says about its storage. */
+async function addSubkey(
+  { keys }: CompanyKeyPorts,
+  key: KeyFacts,
+  destinations: readonly { subject: string; eventRef: SecretEventRef }[],
+): Promise<{ subkey: Uint8Array; storages: KeyStorage[] }> {
+  const { keyId } = key;
+  if (!key.resident) {
+    const { subkey, secrets } = await keys.extendOpenPgp({ keyId, destinations });
+    return { subkey, storages: secrets.map((secret) => ({ secret: recordSecret(secret) })) };
+  }
+  const { subkey, ...location } = await keys.extendOpenPgpInHsm({
+    keyId,
+    eventRef: destinations[0]!.eventRef,
+  });
+  const storage: KeyStorage = isImported(key) ? { ...location, imported: true } : location;
+  return { subkey, storages: destinations.map(() => storage) };
 }
 
 /** The event that switches the owner to the new record, or null if they use another key or have left. */

@@ -8,7 +8,9 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { authorityDecider, authorityStream, ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
 import { exportDecider, exportStream } from '#domain/pki/keys/key-export.ts';
-import { type CommandMeta, execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import { type CommandMeta, execute, loadState, metaForStep } from '#node/storage/ledger/execute.ts';
 import { createIssuingCa } from './ca-hierarchy.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { type OwnAuthority, readAuthority, readIssuingCas } from './own-authority.ts';
@@ -57,6 +59,10 @@ export async function removeRootKey(
   const root = await readAuthority(ports);
   if (!root) return refused('unknown');
   if (!(await holdsKeyOf(ports, root, file))) return refused('another-key');
+  const key = await loadState(ports.ledger, keyRecordDecider, keyStream(root.facts.keyId));
+  // The file may predate an import into the HSM, from which the key cannot be removed here.
+  if (key.status !== 'absent' && key.facts.resident)
+    throw new KeysError('key-stays', 'the root key is stored in an HSM');
   if (!root.state.keyIsAway) {
     const { state } = await readIssuingCas(ports);
     for (const purpose of ['people', 'servers'] as const) {

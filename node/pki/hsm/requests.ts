@@ -17,6 +17,7 @@ export const REQUESTS: Readonly<Record<keyof HsmPort, z.ZodType>> = {
   wrappingKey: nothing,
   isTrusted: z.strictObject({ publicKey: octets }),
   ignoredGuard: nothing,
+  sealingLimit: nothing,
   makeSealingKey: z.strictObject({ id }),
   sealingKeys: nothing,
   seal: z.strictObject({ id, name, secret: octets }),
@@ -25,8 +26,9 @@ export const REQUESTS: Readonly<Record<keyof HsmPort, z.ZodType>> = {
   takeSealingKey: z.strictObject({ id, wrapped: octets }),
   removeSealingKey: z.strictObject({ id }),
   generate: z.strictObject({ id, algorithm }),
+  importKey: z.strictObject({ id, pkcs8: octets }),
   findKey: z.strictObject({ id }),
-  sign: z.strictObject({ uri, scheme, tbs: octets }),
+  sign: z.strictObject({ uri, scheme, tbs: octets, prehashed: z.boolean().optional() }),
   unwrapRsa: z.strictObject({
     uri,
     transport,

@@ -8,22 +8,28 @@
 import type { KeyTransport, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { GeneratedHsmKey, KeyAlgorithm } from './port.ts';
 
+interface KeyName {
+  readonly keyId: string;
+  /** For an OpenPGP key: the id in the token of its primary key or subkey. */
+  readonly part?: string;
+}
+
 /** These mirror the KeysPort methods of the same names. */
 export type HsmOperation =
-  | {
+  | (KeyName & {
       readonly do: 'sign';
-      readonly keyId: string;
       readonly scheme: SignatureScheme;
       readonly tbs: Uint8Array;
-    }
-  | {
+      /** `tbs` is the digest. */
+      readonly prehashed?: boolean;
+    })
+  | (KeyName & {
       readonly do: 'unwrapRsa';
-      readonly keyId: string;
       readonly transport: KeyTransport;
       readonly ciphertext: Uint8Array;
       readonly lengthBytes: number;
-    }
-  | { readonly do: 'deriveSharedSecret'; readonly keyId: string; readonly peerPublicKey: Uint8Array }
+    })
+  | (KeyName & { readonly do: 'deriveSharedSecret'; readonly peerPublicKey: Uint8Array })
   /** Returns a GeneratedHsmKey. `keyId` is new. */
   | { readonly do: 'generate'; readonly keyId: string; readonly algorithm: KeyAlgorithm };
 

@@ -15,6 +15,8 @@
 
 import type { PasswordForm } from '#domain/partners/pdf/password-form.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
+import type { HsmKeyUris, HsmParts } from '#domain/pki/keys/key-record.ts';
+import type { HsmOpenPgpAlgorithm } from '#domain/pki/keys/key-storage-policy.ts';
 import type { SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { PrivateKeyOperations, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import type { BoxSecret } from '#node/storage/spool/sealed-box.ts';
@@ -41,6 +43,12 @@ export interface GeneratedHsmKey {
   /** The gateway that can reach the key, and its PKCS#11 URI there. */
   readonly gateway: string;
   readonly uri: string;
+}
+
+/** Where the parts of an OpenPGP key are. */
+export interface OpenPgpInHsm {
+  readonly resident: HsmKeyUris;
+  readonly hsmParts: HsmParts;
 }
 
 export type HsmKeyTestResult =
@@ -107,6 +115,25 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
   generateInHsm(request: { algorithm: KeyAlgorithm; eventRef: SecretEventRef }): Promise<GeneratedHsmKey>;
   /** Tests whether this gateway's module has a given HSM key. Rejects with `unavailable` while the module is unreachable. */
   testHsmKey(request: { keyId: string }): Promise<HsmKeyTestResult>;
+  /**
+   * Copies a key from its sealed secret into this gateway's token, and signs and decrypts with it there. Nothing else
+   * changes until the caller records the result. Errors: `wrong-key-type` if the token rejects the key or cannot use it;
+   * `no-such-key` if the secret has been erased.
+   */
+  copyToHsm(request: { keyId: string }): Promise<{ gateway: string; uri: string; hsmParts?: HsmParts }>;
+  /** Like `generateOpenPgp`, in an HSM. */
+  generateOpenPgpInHsm(request: {
+    userId: { name: string; address?: string };
+    algorithm: HsmOpenPgpAlgorithm;
+    certifiesOnly?: boolean;
+    eventRef: SecretEventRef;
+    expiresInSeconds: number;
+  }): Promise<Pick<GeneratedOpenPgpKey, 'publicKey' | 'fingerprint'> & OpenPgpInHsm>;
+  /** Like `extendOpenPgp`, in a token that has the key's other parts. `eventRef` is that of the renewed key. */
+  extendOpenPgpInHsm(request: {
+    keyId: string;
+    eventRef: SecretEventRef;
+  }): Promise<{ readonly subkey: Uint8Array } & OpenPgpInHsm>;
   hsmKeyUsage(request: Record<never, never>): Promise<ResidentUse>;
   generateOpenPgp(request: {
     userId: { name: string; address?: string };
@@ -175,7 +202,7 @@ export interface KeysPort extends PrivateKeyOperations, ClusterKeyPort, Password
   eraseAuthorityKeys(request: { authorityId: string; keyId: string }): Promise<void>;
   /**
    * Permanently erases a user's or external user's data key on all gateways, and thus everything it seals. Evicts
-   * `keyIds` from memory.
+   * `keyIds` from memory. A CA's data key is erased only for keys that have been moved into an HSM.
    */
   eraseDataKey(request: { subject: string; keyIds: readonly string[] }): Promise<void>;
   /** Moves a data key from the offline journal to all gateways. Idempotent. */

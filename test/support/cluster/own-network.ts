@@ -1,5 +1,5 @@
 /**
- * Runs a test file in network, mount and PID namespaces of its own. It can then use any address and port, has its own
+ * Runs a test file in network, mount, IPC and PID namespaces of its own. It can then use any address and port, has its own
  * `/etc/hosts`, and leaves no process or interface behind. Needs root.
  */
 import assert from 'node:assert/strict';
@@ -9,7 +9,7 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { describe, it } from 'node:test';
 
-const NAMESPACES = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
+const NAMESPACES = ['--net', '--mount', '--ipc', '--pid', '--fork', '--kill-child', '--mount-proc'];
 /** The shell is process 1, and reaps orphans such as etcd. */
 const INIT = ['/bin/sh', '-c', '"$@"; exit $?', 'init'];
 

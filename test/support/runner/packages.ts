@@ -24,6 +24,7 @@ const INSTALLED = {
   libfaketime: '/usr/share/doc/libfaketime',
   'libnss3-tools': 'certutil',
   'mupdf-tools': 'mutool',
+  opencryptoki: '/usr/sbin/pkcsslotd',
   openssl: 'openssl',
   'p7zip-full': '7z',
   pebble: 'pebble',

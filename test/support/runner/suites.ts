@@ -83,6 +83,7 @@ export const SUITES: readonly Suite[] = [
       'etcd-server',
       'exim4-daemon-light',
       'libfaketime',
+      'opencryptoki',
       'opensmtpd',
       'pebble',
       'prometheus',

@@ -176,6 +176,17 @@ describe('the internal CA page', () => {
     await stage.shot('keys in the module');
   });
 
+  it('previews a move of keys into the HSM, and reports how many were moved', async () => {
+    await page.getByRole('button', { name: 'Move keys into the HSM' }).click();
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText('Ready: 1. Skipped: 1.').waitFor();
+    await dialog.getByText('the token lacks CKM_ECDSA').waitFor();
+    await dialog.getByLabel('Reason').fill('keys in the HSM');
+    await stage.shot('move keys into the HSM');
+    await dialog.getByRole('button', { name: 'Move keys', exact: true }).click();
+    await page.getByText('Keys moved into the HSM: 1 of 2.').waitFor();
+  });
+
   it('fits a phone', async () => {
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('own authorities');

@@ -5,6 +5,11 @@
 
 import { createPublicKey } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  HSM_OPENPGP_ALGORITHMS,
+  HSM_KEY_KINDS as KEY_KINDS,
+  type KeyResidence,
+} from '#domain/pki/keys/key-storage-policy.ts';
 import { CommandFailed, nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { AddonError, buildAddon, ensureAddon } from '#node/pki/hsm/addon.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
@@ -24,6 +29,7 @@ import {
   type CommandContext,
   type Commands,
   command,
+  option,
   reason,
   UsageError,
   variadicArg,
@@ -32,12 +38,12 @@ import { failOn } from '../core/errors.ts';
 import { refuseForeignProgram } from '../core/guard-root.ts';
 import { flatten, indent, type Lines, plural, table } from '../core/output.ts';
 import { promptSecret } from '../core/prompt.ts';
-import { list, out } from '../core/values.ts';
+import { list, oneOf, out } from '../core/values.ts';
+import { eraseCopiesCommand, importCommand } from './hsm-import.ts';
 import { fetchHsmKeys, fetchMasterKey, moveMasterKey } from './master-key.ts';
 
 type HsmSettings = NonNullable<Settings['hsm']>;
 
-const KEY_KINDS = ['authorities', 'signing', 'decryption', 'dkim'] as const;
 const NEEDS_OFFICER = "Prompts for the security officer's PIN.";
 
 export const commands: Commands = {
@@ -59,9 +65,10 @@ export const commands: Commands = {
         rows,
         table(rows, {
           operation: (r) => OPERATIONS[r.use][0],
-          result: (r) => (r.problem === null ? 'works' : 'does not work'),
+          result: (r) => (r.notTried ? 'not tried' : r.problem === null ? 'works' : 'does not work'),
           time: (r) => `${r.tookMs} ms`,
-          consequence: (r) => (r.problem === null ? '' : `${OPERATIONS[r.use][1]} (${r.problem})`),
+          consequence: (r) =>
+            r.problem === null || r.notTried ? '' : `${OPERATIONS[r.use][1]} (${r.problem})`,
         }),
       );
       return rows.every(({ problem }) => problem === null);
@@ -165,6 +172,9 @@ export const commands: Commands = {
   'hsm move-in': moveMasterKey('token', 'Move the cluster key into the HSMs'),
   'hsm move-out': moveMasterKey('software', 'Move the cluster key back into files'),
 
+  'hsm import': importCommand,
+  'hsm erase-copies': eraseCopiesCommand,
+
   'hsm keys': command({
     summary: 'List the private keys stored in HSMs, and the gateways that can use them',
     supportsAt: true,
@@ -178,9 +188,10 @@ export const commands: Commands = {
           table(keys, {
             key: (k) => k.keyId,
             owner: (k) => k.owner,
-            usage: (k) => k.usage,
+            usage: (k) => (k.technology === 'openpgp' ? `${k.usage} (OpenPGP)` : k.usage),
             state: (k) => k.status,
             gateways: (k) => k.gateways.join(', ') || '! none',
+            'sealed copy': (k) => (k.sealedCopy ? 'yes' : 'no'),
           }),
         use?.asked.map(
           ({ gateway, operations, failed }) =>
@@ -209,30 +220,50 @@ export const commands: Commands = {
     summary: 'Choose which new private keys are generated in the HSM',
     details: `The kinds are ${KEY_KINDS.join(', ')}. Other keys are stored encrypted in the event log.`,
     args: { kinds: arg(list('KIND', /[\s,]+/)) },
-    options: { reason },
-    async run({ api, print }, { kinds, reason }) {
+    options: {
+      openpgpAlgorithm: option(
+        oneOf(HSM_OPENPGP_ALGORITHMS),
+        'Algorithm of OpenPGP keys (default: unchanged, or rsa3072)',
+      ),
+      reason,
+    },
+    async run({ api, print }, { kinds, openpgpAlgorithm, reason }) {
       const unknown = kinds.find((name) => name !== 'none' && !KEY_KINDS.some((kind) => kind === name));
       if (kinds.length === 0 || unknown || (kinds.length > 1 && kinds.includes('none')))
         throw new UsageError(
           `${unknown ? `${unknown}: ` : ''}name one or more of ${KEY_KINDS.join(', ')}, or none alone`,
         );
-      const choice = Object.fromEntries(KEY_KINDS.map((kind) => [kind, kinds.includes(kind)])) as KeyKinds;
-      await api.residentKeys.choose.mutate({ ...choice, reason }); // legacy name
+      const has = (kind: (typeof KEY_KINDS)[number]): boolean => kinds.includes(kind);
+      if (openpgpAlgorithm && !has('openpgp'))
+        throw new UsageError('--openpgp-algorithm needs the kind openpgp');
+      const openpgp = has('openpgp')
+        ? (openpgpAlgorithm ?? (await fetchHsmKeys(api)).residence.openpgp ?? 'rsa3072')
+        : null;
+      const choice = {
+        authorities: has('authorities'),
+        signing: has('signing'),
+        decryption: has('decryption'),
+        dkim: has('dkim'),
+        ...(openpgp && { openpgp }),
+      };
+      await api.residentKeys.choose.mutate({ ...choice, openpgp, reason }); // legacy name
       print(
         choice,
         formatKeyKinds(choice),
-        'Existing keys stay where they are.',
-        choice.decryption &&
+        'Existing keys stay where they are. To move them: sealgate hsm import',
+        (choice.decryption || openpgp !== null) &&
           'If the token is lost, mail encrypted to its keys can no longer be read: use a second token.',
       );
     },
   }),
 };
 
-type KeyKinds = Record<(typeof KEY_KINDS)[number], boolean>;
-
-const formatKeyKinds = (choice: Partial<KeyKinds>): string =>
-  `new keys generated in the HSM: ${KEY_KINDS.filter((kind) => choice[kind]).join(', ') || 'none'}`;
+function formatKeyKinds(choice: KeyResidence): string {
+  const kinds = KEY_KINDS.filter((kind) => choice[kind]).map((kind) =>
+    kind === 'openpgp' ? `${kind} (${choice.openpgp})` : kind,
+  );
+  return `new keys generated in the HSM: ${kinds.join(', ') || 'none'}`;
+}
 
 function hsmSettings({ hsm }: Settings): HsmSettings {
   if (!hsm) throw new CommandFailed('there is no `hsm` in sealgate.yaml: see docs/guides/hsm.md');
@@ -295,13 +326,14 @@ const STATES: Readonly<Record<HsmState, string>> = {
 const OPERATIONS: Readonly<Record<HsmCheck['use'], readonly [name: string, ifMissing: string]>> = {
   seal: ['seal secrets', 'the cluster key cannot be stored in this token'],
   guard: ['guard the sealing key', 'anyone with the PIN can extract the cluster key from this token'],
-  'move-sealing-key': ['import a sealing key', 'it cannot share the cluster key with other tokens'],
+  'move-sealing-key': ['share a sealing key', 'it cannot share the cluster key with other tokens'],
   'rsa-sign': ['sign with RSA', 'no RSA keys for users or CAs'],
   'rsa-pss-sign': ['sign with RSA-PSS', 'signatures by RSA keys use PKCS#1 v1.5'],
   'rsa-decrypt': ['decrypt with RSA', 'mail to RSA keys in this token cannot be decrypted'],
   'ecdsa-sign': ['sign with ECDSA', 'no signing keys on NIST curves'],
   ecdh: ['decrypt by ECDH', 'mail to keys on NIST curves in this token cannot be decrypted'],
   'ed25519-sign': ['sign with Ed25519', 'no Ed25519 keys'],
+  'import-key': ['import a private key', 'existing keys cannot be moved into this token'],
 };
 
 export const formatHsmStatus = (

@@ -124,3 +124,11 @@ export function packet(tag: number, ...body: Uint8Array[]): Buffer {
   head.writeUInt32BE(length, 2);
   return Buffer.concat([head, ...body]);
 }
+
+/** RFC 9580 §3.2: bit count, then the octets without leading zeros. */
+export function mpi(octets: Uint8Array): Buffer {
+  const first = octets.findIndex((octet) => octet !== 0);
+  const value = first < 0 ? octets.subarray(octets.length) : octets.subarray(first);
+  const bits = value.length === 0 ? 0 : value.length * 8 - Math.clz32(value[0] as number) + 24;
+  return Buffer.concat([Buffer.from([bits >> 8, bits & 0xff]), value]);
+}

@@ -6,6 +6,7 @@
  */
 import {
   createCipheriv,
+  createDecipheriv,
   createHash,
   createPublicKey,
   createSecretKey,
@@ -117,27 +118,52 @@ function x25519Value(recipient: Uint8Array, { data, cipher, aead }: SessionKey):
   return [ephemeral, Buffer.from([cipherOctet.length + wrapped.length]), cipherOctet, wrapped];
 }
 
+/** The key derivation of an ECDH key (§11.5), or null if its parameters are unsupported. */
+function ecdhKdf(
+  { oid, kdfParams }: EcdhParams,
+  fingerprint: Uint8Array,
+): ((shared: Uint8Array) => Buffer) | null {
+  const hash = KDF_HASHES[kdfParams.hash];
+  const keyBytes = WRAPS[kdfParams.cipher]?.keyBytes;
+  if (!hash || !keyBytes) return null;
+  return (shared) =>
+    createHash(hash)
+      .update(Buffer.from([0, 0, 0, 1]))
+      .update(shared)
+      .update(oid.write())
+      .update(Buffer.from([enums.publicKey.ecdh]))
+      .update(kdfParams.write())
+      .update('Anonymous Sender    ')
+      .update(fingerprint)
+      .digest()
+      .subarray(0, keyBytes);
+}
+
+/** Decrypts `[cipher] | key | checksum` for an ECDH key whose shared secret was computed elsewhere. Null if that fails. */
+export function unwrapEcdh(key: AnyKeyPacket, shared: Uint8Array, wrapped: Uint8Array): Buffer | null {
+  const params = internalsOf(key).publicParams as EcdhParams;
+  const kdf = ecdhKdf(params, fingerprintOf(key));
+  if (!kdf) return null;
+  try {
+    const unwrapping = createDecipheriv(WRAPS[params.kdfParams.cipher]?.name as string, kdf(shared), WRAP_IV);
+    const plain = Buffer.concat([unwrapping.update(wrapped), unwrapping.final()]);
+    return plain.subarray(0, -(plain.at(-1) ?? 0));
+  } catch {
+    return null;
+  }
+}
+
 /** §5.1.5 and §11.5, for legacy Curve25519 (RFC 6637). Returns null for other curves and unsupported KDF parameters. */
 function ecdhValue(
-  { oid, Q, kdfParams }: EcdhParams,
+  params: EcdhParams,
   fingerprint: Uint8Array,
   { data, cipher, aead }: SessionKey,
 ): Uint8Array[] | null {
-  const hash = KDF_HASHES[kdfParams.hash];
-  const keyBytes = WRAPS[kdfParams.cipher]?.keyBytes;
-  if (oid.getName() !== enums.curve.curve25519Legacy || Q[0] !== NATIVE_POINT || !hash || !keyBytes)
-    return null;
+  const { oid, Q, kdfParams } = params;
+  const kdf = ecdhKdf(params, fingerprint);
+  if (oid.getName() !== enums.curve.curve25519Legacy || Q[0] !== NATIVE_POINT || !kdf) return null;
   const { ephemeral, shared } = agreeWith(Q);
-  const wrapKey = createHash(hash)
-    .update(Buffer.from([0, 0, 0, 1]))
-    .update(shared)
-    .update(oid.write())
-    .update(Buffer.from([enums.publicKey.ecdh]))
-    .update(kdfParams.write())
-    .update('Anonymous Sender    ')
-    .update(fingerprint)
-    .digest()
-    .subarray(0, keyBytes);
+  const wrapKey = kdf(shared);
   const wrapped = wrap(kdfParams.cipher, wrapKey, padded(data, aead === null ? [cipher] : []));
   const point = Buffer.from([0x01, 0x07, NATIVE_POINT]); // An MPI of 263 bits: 0x40 has seven of them.
   return [point, ephemeral, Buffer.from([wrapped.length]), wrapped];

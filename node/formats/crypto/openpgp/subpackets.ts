@@ -7,10 +7,17 @@ export const SUBPACKET = {
   signatureExpires: 3,
   exportable: 4,
   keyExpires: 9,
+  preferredCiphers: 11,
   issuerKeyId: 16,
   notation: 20,
+  preferredHashes: 21,
+  preferredCompression: 22,
+  primaryUserId: 25,
+  keyFlags: 27,
   revocationReason: 29,
+  features: 30,
   issuerFingerprint: 33,
+  preferredAead: 39,
 } as const;
 
 const CRITICAL = 0x80; // A program that does not know the subpacket must reject the signature.

@@ -9,7 +9,7 @@ import {
   verify,
 } from 'node:crypto';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
-import type { HsmCheck, HsmKey } from '#node/pki/hsm/port.ts';
+import type { HsmCheck, HsmKey, SealingLimit } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
 import type { Token } from './token.ts';
 
@@ -47,19 +47,30 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
       throw new Error('the signature is wrong');
   };
 
+  const refuseLimit = async (to: SealingLimit['to']): Promise<void> => {
+    const limit = await token.sealingLimit({});
+    if (limit && (limit.to === to || limit.to === 'seal'))
+      throw new Error(`the token rejects ${limit.rejected}`);
+  };
+
   await check('seal', async () => {
+    await refuseLimit('seal');
     await token.makeSealingKey({ id });
     const secret = randomBytes(SECRET_BYTES);
     const sealed = await token.seal({ id, name: id, secret });
     assertSame(await token.open({ id, name: id, sealed }), secret);
   });
-  await check('guard', async () => {
-    await token.wrappingKey({}); // `guard` needs it, and the gateway may be generating it right now.
-    const problem = await token.guard({ id });
-    if (problem !== null) throw new Error(problem);
-  });
+  if (!(await token.sealingKeys({})).includes(id))
+    rows.push({ use: 'guard', problem: 'no sealing key could be generated', notTried: true, tookMs: 0 });
+  else
+    await check('guard', async () => {
+      await token.wrappingKey({}); // `guard` needs it, and the gateway may be generating it right now.
+      const problem = await token.guard({ id });
+      if (problem !== null) throw new Error(problem);
+    });
   await token.removeSealingKey({ id }).catch(() => {}); // The rows above already report any problem.
   await check('move-sealing-key', async () => {
+    await refuseLimit('share');
     const key = spkiKey(await token.wrappingKey({}));
     const wrapped = publicEncrypt({ key, oaepHash: 'sha1' }, randomBytes(SECRET_BYTES));
     await token.takeSealingKey({ id, wrapped }).finally(() => token.removeSealingKey({ id }));
@@ -101,5 +112,16 @@ export async function checkToken(token: Token): Promise<HsmCheck[]> {
   await check('ed25519-sign', () =>
     withKey({ type: 'ed25519' }, (key) => checkSignature(key, { scheme: 'ed25519' })),
   );
+  await check('import-key', async () => {
+    const pair = generateKeyPairSync('rsa', { modulusLength: rsa.bits });
+    const uri = await token.importKey({
+      id,
+      pkcs8: pair.privateKey.export({ type: 'pkcs8', format: 'der' }),
+    });
+    const publicKey = pair.publicKey.export({ type: 'spki', format: 'der' });
+    await checkSignature({ uri, publicKey }, { scheme: 'rsa-pkcs1', hash: 'sha256' }).finally(() =>
+      token.remove({ uri }),
+    );
+  });
   return rows;
 }

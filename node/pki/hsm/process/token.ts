@@ -213,6 +213,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     wrappingKey: () => createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS) as Promise<Uint8Array>,
     isTrusted: forward('isTrusted'),
     ignoredGuard: forward('ignoredGuard'),
+    sealingLimit: forward('sealingLimit'),
     trustedKeys: (request) => perform('trustedKeys', request) as Promise<Uint8Array[]>,
     makeSealingKey: (request) => createOnce('makeSealingKey', request) as Promise<void>,
     sealingKeys: forward('sealingKeys'),
@@ -222,6 +223,10 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     takeSealingKey: (request) => createOnce('takeSealingKey', request) as Promise<void>,
     removeSealingKey: forward('removeSealingKey'),
     generate: (request) => createOnce('generate', request, GENERATE_TIMEOUT_MS) as Promise<HsmKey>,
+    async importKey(request) {
+      await createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS); // For tokens that accept only wrapped keys.
+      return createOnce('importKey', request, GENERATE_TIMEOUT_MS) as Promise<string>;
+    },
     findKey: forward('findKey'),
     sign: forward('sign'),
     async unwrapRsa(request) {

@@ -9,7 +9,13 @@ export const CKS_RW_USER_FUNCTIONS = 3;
 export const CKR_CURVE_NOT_SUPPORTED = 0x140;
 /** PKCS#11 3.0. */
 export const CKM_EC_EDWARDS_KEY_PAIR_GEN = 0x1055;
+export const CKM_EC_MONTGOMERY_KEY_PAIR_GEN = 0x1056;
 export const CKM_EDDSA = 0x1057;
+export const CKM_AES_KEY_WRAP_PAD = 0x210a;
+export const CKM_AES_KEY_WRAP_KWP = 0x210b;
+export const CKK_EC_EDWARDS = 0x40;
+export const CKK_EC_MONTGOMERY = 0x41;
+export const CKR_ACTION_PROHIBITED = 0x1b;
 
 // Each hash and its mask generation function, for RSA-PSS and RSA-OAEP parameters.
 

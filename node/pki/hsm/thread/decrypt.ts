@@ -13,7 +13,7 @@ import { HsmError, type RsaRequest } from '#node/pki/hsm/port.ts';
 import { CKZ_DATA_SPECIFIED, HASH_PARAMETERS } from './constants.ts';
 import { privateKeyOf } from './key-pairs.ts';
 import { supportsMechanism } from './mechanisms.ts';
-import { CURVES, publicKeyFrom } from './public-key.ts';
+import { CURVES, publicKeyFrom, X25519_PARAMETERS } from './public-key.ts';
 import {
   attributesOf,
   isLoggedIn,
@@ -120,13 +120,14 @@ export function deriveSharedSecret(
   const key = privateKeyOf(session, uri, 'curve');
   const peer = publicKeyFrom(peerPublicKey).export({ format: 'jwk' }); // Node has verified that the point is on its curve.
   const curve = CURVES[peer.crv as keyof typeof CURVES];
-  if (!curve?.parameters.equals(key.numbers))
+  const isX25519 = peer.crv === 'X25519' && X25519_PARAMETERS.some((known) => known.equals(key.numbers));
+  if (!isX25519 && !curve?.parameters.equals(key.numbers))
     throw new HsmError('wrong-key-type', 'the two keys are not on the same curve');
   const number = (text: string | undefined): Buffer => Buffer.from(text!, 'base64url');
   const parameter = {
     type: pkcs11.CK_PARAMS_EC_DH,
     kdf: pkcs11.CKD_NULL,
-    publicData: Buffer.concat([Buffer.of(4), number(peer.x), number(peer.y)]),
+    publicData: isX25519 ? number(peer.x) : Buffer.concat([Buffer.of(4), number(peer.x), number(peer.y)]),
   };
   const secret = p11.C_DeriveKey(handle, { mechanism: pkcs11.CKM_ECDH1_DERIVE, parameter }, key.handle, [
     { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
@@ -134,7 +135,7 @@ export function deriveSharedSecret(
     { type: pkcs11.CKA_TOKEN, value: false },
     { type: pkcs11.CKA_SENSITIVE, value: false },
     { type: pkcs11.CKA_EXTRACTABLE, value: true },
-    { type: pkcs11.CKA_VALUE_LEN, value: curve.bytes },
+    { type: pkcs11.CKA_VALUE_LEN, value: number(peer.x).length },
   ]);
   try {
     return Buffer.from(attributesOf(session, secret, [pkcs11.CKA_VALUE])[0]!);

@@ -3,11 +3,17 @@ import pkcs11, { type Handle, type Template } from 'pkcs11js';
 import { keyUri, parseKeyUri } from '#node/pki/hsm/key-uri.ts';
 import { HsmError, type HsmKey } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm } from '#node/pki/keys/port.ts';
-import { CKM_EC_EDWARDS_KEY_PAIR_GEN, CKR_CURVE_NOT_SUPPORTED } from './constants.ts';
-import { CURVES, ED25519_PARAMETERS, publicKeyOf } from './public-key.ts';
+import {
+  CKM_EC_EDWARDS_KEY_PAIR_GEN,
+  CKM_EC_MONTGOMERY_KEY_PAIR_GEN,
+  CKR_CURVE_NOT_SUPPORTED,
+} from './constants.ts';
+import { CURVES, ED25519_PARAMETERS, publicKeyOf, X25519_PARAMETERS } from './public-key.ts';
 import {
   attributesOf,
   findObjects,
+  firstThatWorks,
+  isTemplateError,
   type PrivateKey,
   pkcs11ErrorCode,
   type TokenSession,
@@ -28,6 +34,17 @@ interface KeyTemplate {
   readonly privateHalf: Template;
 }
 
+const signs = (value: boolean) => ({ type: pkcs11.CKA_SIGN, value });
+const derives = (value: boolean) => ({ type: pkcs11.CKA_DERIVE, value });
+
+/** Every key that can sign may do so, which proves that a token has it. */
+export const KEY_USES = {
+  rsa: [signs(true), { type: pkcs11.CKA_DECRYPT, value: true }],
+  ec: [signs(true), derives(true)],
+  ed25519: [signs(true), derives(false)],
+  x25519: [signs(false), derives(true)],
+} satisfies Record<string, Template>;
+
 function templatesFor(algorithm: KeyAlgorithm): readonly KeyTemplate[] {
   switch (algorithm.type) {
     case 'rsa':
@@ -38,30 +55,29 @@ function templatesFor(algorithm: KeyAlgorithm): readonly KeyTemplate[] {
             { type: pkcs11.CKA_MODULUS_BITS, value: algorithm.bits },
             { type: pkcs11.CKA_PUBLIC_EXPONENT, value: Buffer.of(1, 0, 1) },
           ],
-          privateHalf: [
-            { type: pkcs11.CKA_SIGN, value: true },
-            { type: pkcs11.CKA_DECRYPT, value: true },
-          ],
+          privateHalf: KEY_USES.rsa,
         },
       ];
     case 'ec':
-      return [ecTemplate(pkcs11.CKM_EC_KEY_PAIR_GEN, CURVES[algorithm.curve].parameters, true)];
+      return [ecTemplate(pkcs11.CKM_EC_KEY_PAIR_GEN, CURVES[algorithm.curve].parameters, KEY_USES.ec)];
     case 'ed25519':
       return ED25519_PARAMETERS.map((parameters) =>
-        ecTemplate(CKM_EC_EDWARDS_KEY_PAIR_GEN, parameters, false),
+        ecTemplate(CKM_EC_EDWARDS_KEY_PAIR_GEN, parameters, KEY_USES.ed25519),
+      );
+    case 'x25519':
+      // SoftHSM treats it as an Edwards curve.
+      return [CKM_EC_MONTGOMERY_KEY_PAIR_GEN, CKM_EC_EDWARDS_KEY_PAIR_GEN].flatMap((mechanism) =>
+        X25519_PARAMETERS.map((parameters) => ecTemplate(mechanism, parameters, KEY_USES.x25519)),
       );
     default:
       throw new HsmError('not-supported', `${algorithm.type} keys cannot be generated in a token`);
   }
 }
 
-const ecTemplate = (mechanism: number, parameters: Buffer, derives: boolean): KeyTemplate => ({
+const ecTemplate = (mechanism: number, parameters: Buffer, privateHalf: Template): KeyTemplate => ({
   mechanism,
   publicHalf: [{ type: pkcs11.CKA_EC_PARAMS, value: parameters }],
-  privateHalf: [
-    { type: pkcs11.CKA_SIGN, value: true },
-    { type: pkcs11.CKA_DERIVE, value: derives },
-  ],
+  privateHalf,
 });
 
 export function generate(
@@ -78,7 +94,8 @@ export function generate(
       'wrong-key-type',
       `the token already has a private key ${name} without a matching public key`,
     );
-  const publicKey = existing ?? firstThatWorks(templates, (template) => makePair(session, id, template));
+  const publicKey =
+    existing ?? firstThatWorks(templates, isCurveError, (template) => makePair(session, id, template));
   const { label: token, serial } = session.token;
   return { publicKey: publicKeyOf(session, publicKey), uri: keyUri({ token, serial, id }) };
 }
@@ -102,19 +119,20 @@ export function findCompletePair(
   return null;
 }
 
-const CURVE_ERRORS = [CKR_CURVE_NOT_SUPPORTED, pkcs11.CKR_ATTRIBUTE_VALUE_INVALID, pkcs11.CKR_GENERAL_ERROR];
+const CURVE_ERRORS = [CKR_CURVE_NOT_SUPPORTED, pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_GENERAL_ERROR];
 
 /** Modules differ in how they expect a curve to be named. */
-function firstThatWorks<T>(variants: readonly T[], attempt: (variant: T) => Handle): Handle {
-  for (const [index, variant] of variants.entries()) {
-    try {
-      return attempt(variant);
-    } catch (error) {
-      if (index === variants.length - 1 || !CURVE_ERRORS.includes(pkcs11ErrorCode(error) ?? -1)) throw error;
-    }
-  }
-  throw new Error('no template for generating the key');
-}
+export const isCurveError = (error: unknown): boolean =>
+  isTemplateError(error) || CURVE_ERRORS.includes(pkcs11ErrorCode(error) ?? -1);
+
+/** The same for generated and imported keys. */
+export const privateKeyAttributes = (id: Buffer): Template => [
+  ...keyIdentity(pkcs11.CKO_PRIVATE_KEY, id),
+  { type: pkcs11.CKA_TOKEN, value: true },
+  { type: pkcs11.CKA_PRIVATE, value: true },
+  { type: pkcs11.CKA_SENSITIVE, value: true },
+  { type: pkcs11.CKA_EXTRACTABLE, value: false },
+];
 
 function makePair({ p11, handle }: TokenSession, id: Buffer, template: KeyTemplate): Handle {
   const created = p11.C_GenerateKeyPair(
@@ -126,14 +144,7 @@ function makePair({ p11, handle }: TokenSession, id: Buffer, template: KeyTempla
       { type: pkcs11.CKA_VERIFY, value: true },
       ...template.publicHalf,
     ],
-    [
-      ...keyIdentity(pkcs11.CKO_PRIVATE_KEY, id),
-      { type: pkcs11.CKA_TOKEN, value: true },
-      { type: pkcs11.CKA_PRIVATE, value: true },
-      { type: pkcs11.CKA_SENSITIVE, value: true },
-      { type: pkcs11.CKA_EXTRACTABLE, value: false },
-      ...template.privateHalf,
-    ],
+    [...privateKeyAttributes(id), ...template.privateHalf],
   );
   return created.publicKey;
 }

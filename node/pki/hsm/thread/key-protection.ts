@@ -3,10 +3,26 @@
  *
  * The test checks behaviour, not reported attributes. A token that supports neither trust nor wrapping also passes.
  */
-import pkcs11, { type Handle } from 'pkcs11js';
-import type { ProtectionAttribute } from '#node/pki/hsm/port.ts';
-import { OAEP, protectionAttributes, sealingKey, wrappingKey, wrappingKeyTemplate } from './sealing-keys.ts';
-import { attributesOf, findObject, pkcs11ErrorCode, type TokenSession } from './token-session.ts';
+import pkcs11, { type Handle, type Template } from 'pkcs11js';
+import type { ProtectionAttribute, SealingLimit } from '#node/pki/hsm/port.ts';
+import {
+  attributesFor,
+  OAEP,
+  type Protection,
+  SHAREABLE,
+  sealingKey,
+  UNEXTRACTABLE,
+  withProtection,
+  wrappingKey,
+  wrappingKeyTemplate,
+} from './sealing-keys.ts';
+import {
+  attributesOf,
+  findObject,
+  isTemplateError,
+  pkcs11ErrorCode,
+  type TokenSession,
+} from './token-session.ts';
 
 const LEAK_MESSAGES: Readonly<Record<ProtectionAttribute, string>> = {
   CKA_SENSITIVE: 'the token reveals the key in plaintext',
@@ -30,7 +46,7 @@ export function guard(session: TokenSession, { id }: { id: string }): string | n
 
 /** See `HsmPort.ignoredGuard`. */
 export function ignoredGuard(session: TokenSession): ProtectionAttribute | null {
-  const key = generateTestKey(session);
+  const key = withProtection((attributes) => generateTestKey(session, attributes));
   try {
     return unenforcedAttribute(session, key);
   } finally {
@@ -38,15 +54,35 @@ export function ignoredGuard(session: TokenSession): ProtectionAttribute | null 
   }
 }
 
+/** See `HsmPort.sealingLimit`. */
+export function sealingLimit(session: TokenSession): SealingLimit | null {
+  const errorFor = (protection: Protection): string | null => {
+    try {
+      session.p11.C_DestroyObject(session.handle, generateTestKey(session, attributesFor(protection)));
+      return null;
+    } catch (error) {
+      if (!isTemplateError(error)) throw error;
+      return (error as Error).message;
+    }
+  };
+  if (errorFor(SHAREABLE) === null) return null;
+  const error = errorFor(UNEXTRACTABLE);
+  if (error === null) return { to: 'share', rejected: 'CKA_WRAP_WITH_TRUSTED' };
+  const without = (name: string): Protection =>
+    Object.fromEntries(Object.entries(UNEXTRACTABLE).filter(([other]) => other !== name));
+  const attribute = Object.keys(UNEXTRACTABLE).find((name) => errorFor(without(name)) === null);
+  return { to: 'seal', rejected: attribute ?? `the attributes of a sealing key (${error})` };
+}
+
 /** Uses a session key if the token supports them, so that nothing is written and a crash leaves nothing behind. */
-function generateTestKey({ p11, handle }: TokenSession): Handle {
+function generateTestKey({ p11, handle }: TokenSession, attributes: Template): Handle {
   const make = (isStored: boolean): Handle =>
     p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [
       { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
       { type: pkcs11.CKA_LABEL, value: 'Sealgate trial key' },
       { type: pkcs11.CKA_TOKEN, value: isStored },
       { type: pkcs11.CKA_VALUE_LEN, value: 32 },
-      ...protectionAttributes,
+      ...attributes,
     ]);
   try {
     return make(false);

@@ -3,8 +3,9 @@
 import pkcs11 from 'pkcs11js';
 import type { HsmStatus } from '#node/pki/hsm/port.ts';
 import { deriveSharedSecret, unwrapRsa } from './decrypt.ts';
+import { importKey } from './import-key.ts';
 import { findKey, generate, remove } from './key-pairs.ts';
-import { guard, ignoredGuard } from './key-protection.ts';
+import { guard, ignoredGuard, sealingLimit } from './key-protection.ts';
 import { missingMechanisms } from './mechanisms.ts';
 import {
   isTrusted,
@@ -43,7 +44,9 @@ export const OPERATIONS = {
   removeSealingKey,
   guard,
   ignoredGuard,
+  sealingLimit,
   generate,
+  importKey,
   findKey,
   sign,
   unwrapRsa,

@@ -17,6 +17,10 @@ export const ED25519_PARAMETERS = [
   encodeDer(oid('1.3.101.112')),
   Buffer.from('130c656477617264733235353139', 'hex'),
 ];
+export const X25519_PARAMETERS = [
+  encodeDer(oid('1.3.101.110')),
+  Buffer.from('130a63757276653235353139', 'hex'),
+];
 
 const DER_OCTET_STRING = 0x04;
 const UNCOMPRESSED = 0x04;
@@ -35,8 +39,9 @@ export function publicKeyOf(session: TokenSession, object: Handle): Buffer {
     pkcs11.CKA_EC_PARAMS,
     pkcs11.CKA_EC_POINT,
   ]);
-  if (ED25519_PARAMETERS.some((known) => known.equals(parameters!)))
-    return spkiFrom({ kty: 'OKP', crv: 'Ed25519', x: encodedPoint!.subarray(-32).toString('base64url') });
+  for (const [crv, names] of Object.entries({ Ed25519: ED25519_PARAMETERS, X25519: X25519_PARAMETERS }))
+    if (names.some((known) => known.equals(parameters!)))
+      return spkiFrom({ kty: 'OKP', crv, x: encodedPoint!.subarray(-32).toString('base64url') });
   const [crv, curve] = Object.entries(CURVES).find(([, known]) => known.parameters.equals(parameters!)) ?? [];
   if (!curve) throw new HsmError('wrong-key-type', 'a key on a curve that Sealgate does not use');
   const point = encodedPoint!.subarray(-(2 * curve.bytes + 1)); // Wrapped in an OCTET STRING as specified, or bare.

@@ -19,7 +19,9 @@ import {
   attributesOf,
   findObject,
   findObjects,
+  firstThatWorks,
   isLoggedIn,
+  isTemplateError,
   pkcs11ErrorCode,
   type TokenSession,
 } from './token-session.ts';
@@ -53,25 +55,33 @@ export const sealingKey = (id: string): Template => [
   { type: pkcs11.CKA_ID, value: Buffer.from(id) },
 ];
 
-/** A sealing key's type and permitted operations. */
-export const protectionAttributes: Template = [
-  { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },
-  { type: pkcs11.CKA_PRIVATE, value: true },
-  { type: pkcs11.CKA_SENSITIVE, value: true },
-  { type: pkcs11.CKA_EXTRACTABLE, value: true },
-  { type: pkcs11.CKA_WRAP_WITH_TRUSTED, value: true },
-  { type: pkcs11.CKA_ENCRYPT, value: true },
-  { type: pkcs11.CKA_DECRYPT, value: false },
-  { type: pkcs11.CKA_WRAP, value: false },
-  { type: pkcs11.CKA_UNWRAP, value: false },
-];
+/** A sealing key's type and permitted operations, by attribute name. */
+export const UNEXTRACTABLE = {
+  CKA_KEY_TYPE: pkcs11.CKK_AES,
+  CKA_PRIVATE: true,
+  CKA_SENSITIVE: true,
+  CKA_EXTRACTABLE: false,
+  CKA_ENCRYPT: true,
+  CKA_DECRYPT: false,
+  CKA_WRAP: false,
+  CKA_UNWRAP: false,
+};
+export const SHAREABLE = { ...UNEXTRACTABLE, CKA_EXTRACTABLE: true, CKA_WRAP_WITH_TRUSTED: true };
+
+export type Protection = Readonly<Partial<typeof SHAREABLE>>;
+
+export const attributesFor = (protection: Protection): Template =>
+  Object.entries(protection).map(([name, value]) => ({ type: pkcs11[name as keyof Protection], value }));
+
+/** YubiHSM 2 and older openCryptoki reject CKA_WRAP_WITH_TRUSTED. The key then cannot leave the token at all. */
+export const withProtection = (create: (attributes: Template) => Handle): Handle =>
+  firstThatWorks([SHAREABLE, UNEXTRACTABLE].map(attributesFor), isTemplateError, create);
 
 /** The same for generated and imported keys. */
-const sealingAttributes = (id: string): Template => [
-  ...sealingKey(id),
-  { type: pkcs11.CKA_TOKEN, value: true },
-  ...protectionAttributes,
-];
+const createSealingKey = (id: string, create: (template: Template) => Handle): Handle =>
+  withProtection((attributes) =>
+    create([...sealingKey(id), { type: pkcs11.CKA_TOKEN, value: true }, ...attributes]),
+  );
 
 const exists = (session: TokenSession, id: string): boolean =>
   findObjects(session, sealingKey(id)).length > 0;
@@ -80,7 +90,9 @@ export function makeSealingKey(session: TokenSession, { id }: { id: string }): v
   if (exists(session, id)) return;
   const { p11, handle } = session;
   const length = { type: pkcs11.CKA_VALUE_LEN, value: KEY_BYTES };
-  p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [...sealingAttributes(id), length]);
+  createSealingKey(id, (template) =>
+    p11.C_GenerateKey(handle, { mechanism: pkcs11.CKM_AES_KEY_GEN }, [...template, length]),
+  );
 }
 
 export function sealingKeys(session: TokenSession): string[] {
@@ -211,6 +223,11 @@ export function wrapSealingKey(
     return Buffer.from(session.p11.C_WrapKey(session.handle, OAEP, wrapping, key, Buffer.alloc(1024)));
   } catch (error) {
     if (pkcs11ErrorCode(error) === pkcs11.CKR_KEY_NOT_WRAPPABLE) throw notTrusted(); // The token itself refused.
+    if (pkcs11ErrorCode(error) === pkcs11.CKR_KEY_UNEXTRACTABLE)
+      throw new HsmError(
+        'not-supported',
+        'the sealing key cannot leave this token, which rejects CKA_WRAP_WITH_TRUSTED',
+      );
     throw error;
   }
 }
@@ -229,14 +246,18 @@ export function takeSealingKey(
   { id, wrapped }: { id: string; wrapped: Uint8Array },
 ): void {
   if (exists(session, id)) return;
+  createSealingKey(id, (template) => unwrapSecretKey(session, wrapped, template));
+}
+
+/** Creates a key object from one that was wrapped for this token's wrapping key. */
+export function unwrapSecretKey(session: TokenSession, wrapped: Uint8Array, template: Template): Handle {
   const { p11, handle } = session;
   // There can be several if a public key was deleted, or two gateways generated the pair in one token concurrently.
   const privateKeys = findObjects(session, wrappingKeyTemplate(pkcs11.CKO_PRIVATE_KEY));
   if (privateKeys.length === 0) throw new HsmError('no-such-key', 'the token has no wrapping key');
   for (const privateKey of privateKeys) {
     try {
-      p11.C_UnwrapKey(handle, OAEP, privateKey, Buffer.from(wrapped), sealingAttributes(id));
-      return;
+      return p11.C_UnwrapKey(handle, OAEP, privateKey, Buffer.from(wrapped), template);
     } catch (error) {
       if (!UNWRAP_ERRORS.includes(pkcs11ErrorCode(error) ?? -1)) throw error;
     }

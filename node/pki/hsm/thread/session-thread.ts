@@ -92,6 +92,7 @@ const PERSISTENT_OPERATIONS: readonly ThreadJob['operation'][] = [
   'takeSealingKey',
   'sealingKeys',
   'generate',
+  'importKey',
 ];
 
 const { choice, openLock } = workerData as ThreadData;

@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import pkcs11, { type Handle, type Mechanism } from 'pkcs11js';
 import { encodeDer, integer, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
-import type { HashName, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
+import type { HashName } from '#node/formats/crypto/key-operations/port.ts';
 import { DIGEST_INFO } from '#node/formats/crypto/rsa-padding.ts';
-import { HsmError } from '#node/pki/hsm/port.ts';
+import { HsmError, type SignRequest } from '#node/pki/hsm/port.ts';
 import { CKM_EDDSA, HASH_PARAMETERS } from './constants.ts';
 import { privateKeyOf } from './key-pairs.ts';
 import { CURVES } from './public-key.ts';
@@ -12,12 +12,10 @@ import type { PrivateKey, TokenSession } from './token-session.ts';
 
 const SIGNATURE_BYTES_MAX = 1024;
 
-export function sign(
-  session: TokenSession,
-  { uri, scheme, tbs }: { uri: string; scheme: SignatureScheme; tbs: Uint8Array },
-): Buffer {
+export function sign(session: TokenSession, { uri, scheme, tbs, prehashed }: SignRequest): Buffer {
   const key = privateKeyOf(session, uri, scheme.scheme.startsWith('rsa') ? 'rsa' : 'curve');
-  const digest = (hash: HashName): Buffer => createHash(hash).update(tbs).digest();
+  const digest = (hash: HashName): Buffer =>
+    prehashed ? Buffer.from(tbs) : createHash(hash).update(tbs).digest();
   const signWith = (mechanism: Mechanism, data: Buffer): Buffer =>
     signature(session, key.handle, mechanism, data);
   switch (scheme.scheme) {

@@ -141,8 +141,39 @@ function factsOf(p11: PKCS11, slot: Handle): TokenFacts | null {
 }
 
 /** The CKR_… code of a module error, or null for other errors. */
-export const pkcs11ErrorCode = (error: unknown): number | null =>
-  error instanceof pkcs11.Pkcs11Error ? error.code : null;
+export function pkcs11ErrorCode(error: unknown): number | null {
+  if (error instanceof pkcs11.Pkcs11Error) return error.code;
+  // `pkcs11js` does not convert the errors of some calls, such as C_CreateObject.
+  const code = error instanceof Error ? /^CKR_\w+:(\d+)$/.exec(error.message)?.[1] : undefined;
+  return code === undefined ? null : Number(code);
+}
+
+const TEMPLATE_ERRORS: readonly number[] = [
+  pkcs11.CKR_ATTRIBUTE_TYPE_INVALID,
+  pkcs11.CKR_ATTRIBUTE_VALUE_INVALID,
+  pkcs11.CKR_ATTRIBUTE_READ_ONLY,
+  pkcs11.CKR_TEMPLATE_INCONSISTENT,
+];
+
+/** Whether the module has rejected the attributes of a new object. */
+export const isTemplateError = (error: unknown): boolean =>
+  TEMPLATE_ERRORS.includes(pkcs11ErrorCode(error) ?? -1);
+
+/** Tries the variants in turn for as long as the module's error `isRejection`, and throws the last error. */
+export function firstThatWorks<Variant, Result>(
+  variants: readonly Variant[],
+  isRejection: (error: unknown) => boolean,
+  attempt: (variant: Variant) => Result,
+): Result {
+  for (const variant of variants.slice(0, -1)) {
+    try {
+      return attempt(variant);
+    } catch (error) {
+      if (!isRejection(error)) throw error;
+    }
+  }
+  return attempt(variants.at(-1)!);
+}
 
 const PUBLIC: readonly number[] = [CKS_RO_PUBLIC_SESSION, CKS_RW_PUBLIC_SESSION];
 const LOGGED_IN = [CKS_RO_USER_FUNCTIONS, CKS_RW_USER_FUNCTIONS];

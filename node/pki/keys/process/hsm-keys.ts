@@ -7,8 +7,7 @@
  */
 import { createPublicKey, type KeyObject, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import type { HsmKeyUris } from '#domain/pki/keys/key-record.ts';
-import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
+import type { HsmKeyUris, HsmParts } from '#domain/pki/keys/key-record.ts';
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
@@ -19,6 +18,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { decryptsWithKey, holdsKey, type KeyOperation } from './hsm-proof.ts';
 
 // Forwarding to other gateways goes through the local `peer` process.
 
@@ -55,12 +55,35 @@ export interface HsmKeyRef {
   readonly keyId: string;
   readonly publicKey: KeyObject;
   readonly residence: HsmKeyUris;
+  /** For the primary key or a subkey of the OpenPGP key `keyId`: its id in the token. */
+  readonly part?: string;
 }
 
-export type KeyOperation = Exclude<HsmOperation, { do: 'generate' }>;
+export interface HsmLocation {
+  readonly residence: HsmKeyUris;
+  /** For an OpenPGP key. */
+  readonly parts: HsmParts | undefined;
+}
+
+export interface HsmOpenPgpRef {
+  readonly form: 'resident-openpgp';
+  readonly keyId: string;
+  /** Binary transferable public key. */
+  readonly publicKey: Uint8Array;
+  readonly residence: HsmKeyUris;
+  readonly parts: HsmParts;
+}
+
 type Hsm = Pick<
   HsmPort,
-  'wrappingKey' | 'generate' | 'findKey' | 'sign' | 'unwrapRsa' | 'deriveSharedSecret'
+  | 'wrappingKey'
+  | 'generate'
+  | 'importKey'
+  | 'remove'
+  | 'findKey'
+  | 'sign'
+  | 'unwrapRsa'
+  | 'deriveSharedSecret'
 >;
 
 export interface HsmKeysDeps {
@@ -72,37 +95,70 @@ export interface HsmKeysDeps {
   ask(gateways: readonly string[] | null, operation: HsmOperation): Promise<HsmResult>;
 }
 
-/** By the type of the key. Every key is generated with permission to sign, including decryption keys. */
-const TEST_SCHEMES: Readonly<Record<string, SignatureScheme>> = {
-  rsa: { scheme: 'rsa-pkcs1', hash: 'sha256' },
-  ec: { scheme: 'ecdsa', hash: 'sha256' },
-  ed25519: { scheme: 'ed25519' },
-};
-const CHALLENGE_BYTES = 32;
+/** Long enough to sign and record a new OpenPGP key. */
+const UNRECORDED_MS = 10 * 60_000;
 
 export class HsmKeys {
   readonly #deps: HsmKeysDeps;
   readonly #forwarded = { operations: 0, failed: 0 };
   readonly #served = new Map<string, { operations: number; failed: number }>();
+  /** Ids of the keys just generated for other gateways. An OpenPGP key signs itself before it is recorded. */
+  readonly #unrecorded = new Set<string>();
 
   constructor(deps: HsmKeysDeps) {
     this.#deps = deps;
   }
 
-  /** Generates the key in this gateway's HSM, or in another gateway's if it has none. */
-  async generate(keyId: string, algorithm: KeyAlgorithm): Promise<GeneratedHsmKey> {
-    if (this.#deps.hsm) return this.#generateLocally(this.#deps.hsm, keyId, algorithm);
-    return (await this.#forward(null, { do: 'generate', keyId, algorithm })) as GeneratedHsmKey;
+  /** Generates the key in this gateway's HSM, or in another gateway's if it has none or is not among `gateways`. */
+  async generate(
+    keyId: string,
+    algorithm: KeyAlgorithm,
+    gateways: readonly string[] | null = null,
+  ): Promise<GeneratedHsmKey> {
+    const { node, hsm } = this.#deps;
+    if (hsm && (gateways?.includes(node) ?? true)) return this.#generateLocally(hsm, keyId, algorithm);
+    return (await this.#forward(gateways, { do: 'generate', keyId, algorithm })) as GeneratedHsmKey;
   }
 
-  async use(key: HsmKeyRef, operation: KeyOperation): Promise<Uint8Array> {
-    const { keyId, residence: uriByGateway } = key;
+  /** Copies private keys into this gateway's token and uses each there. If one fails, none is left behind. Returns the last one's URI. */
+  async import(
+    keys: readonly { id: string; key: KeyObject; decrypts: boolean }[],
+  ): Promise<{ gateway: string; uri: string }> {
+    const { node, hsm } = this.#deps;
+    if (!hsm) throw new KeysError('unavailable', 'no HSM is set up on this gateway');
+    const added: string[] = [];
+    let uri = '';
+    try {
+      for (const { id, key, decrypts } of keys) {
+        // A gateway that shares this token may depend on a key that is already there.
+        const found = await hsm.findKey({ id }).catch(rethrowAsKeysError);
+        uri = found ?? (await importInto(hsm, id, key));
+        if (found === null) added.push(uri);
+        const tested = { keyId: id, publicKey: createPublicKey(key) };
+        const perform = (operation: KeyOperation) => useLocally(hsm, uri, operation);
+        if (!(await holdsKey(tested, perform)) || (decrypts && !(await decryptsWithKey(tested, perform))))
+          throw new KeysError(
+            'wrong-key-type',
+            'the token accepts the key but returns incorrect results with it',
+          );
+      }
+      return { gateway: node, uri };
+    } catch (error) {
+      for (const uri of added) await hsm.remove({ uri }).catch(() => {}); // A retry finds what remains.
+      throw error;
+    }
+  }
+
+  /** The caller must verify a signature over a `prehashed` input. */
+  async use(key: HsmKeyRef, request: KeyOperation): Promise<Uint8Array> {
+    const { keyId, part, residence: uriByGateway } = key;
+    const operation = part === undefined ? request : { ...request, keyId, part };
     const { node, hsm } = this.#deps;
     const uri = uriByGateway[node];
     const others = Object.keys(uriByGateway).filter((gateway) => gateway !== node);
     if (uri !== undefined && hsm) {
       try {
-        return verifyResult(key, operation, await useLocally(hsm, uri, operation));
+        return verifyResult(key, operation, await useLocally(hsm, part ? uriById(part) : uri, operation));
       } catch (error) {
         // A handle only proves that the module can sign. Another gateway's may have a mechanism that this one lacks.
         const { code } = error as KeysError;
@@ -118,8 +174,7 @@ export class HsmKeys {
       // every message to random bytes.
       const found = await testKeyIn(hsm, key).catch(() => null);
       if (!found || found.kind === 'lacking') throw error;
-      const uriById = `pkcs11:id=${keyId};type=private`;
-      return verifyResult(key, operation, await useLocally(hsm, uriById, operation));
+      return verifyResult(key, operation, await useLocally(hsm, uriById(part ?? keyId), operation));
     }
   }
 
@@ -136,15 +191,15 @@ export class HsmKeys {
   }
 
   /**
-   * Serves operations forwarded by other gateways. `residenceOf` consults the log and rejects with `no-such-key` for a
+   * Serves operations forwarded by other gateways. `locationOf` consults the log and rejects with `no-such-key` for a
    * non-HSM key.
    */
-  forGateways(residenceOf: (keyId: string) => Promise<HsmKeyUris>): ForwardedOperationsPort {
+  forGateways(locationOf: (keyId: string) => Promise<HsmLocation>): ForwardedOperationsPort {
     return {
       operateFor: ({ gateway, operation }) => {
         const counts = this.#served.get(gateway) ?? { operations: 0, failed: 0 };
         this.#served.set(gateway, counts);
-        return counted(counts, () => this.#operateFor(operation, residenceOf));
+        return counted(counts, () => this.#operateFor(operation, locationOf));
       },
     };
   }
@@ -156,14 +211,25 @@ export class HsmKeys {
 
   async #operateFor(
     operation: HsmOperation,
-    residenceOf: (keyId: string) => Promise<HsmKeyUris>,
+    locationOf: (keyId: string) => Promise<HsmLocation>,
   ): Promise<HsmResult> {
     const { node, hsm } = this.#deps;
     if (!hsm) throw new KeysError('no-such-key', `${node} has no HSM`);
-    if (operation.do === 'generate') return this.#generateLocally(hsm, operation.keyId, operation.algorithm);
-    const uri = (await residenceOf(operation.keyId))[node];
-    if (uri === undefined) throw new KeysError('no-such-key', `the HSM of ${node} does not have this key`);
-    return useLocally(hsm, uri, operation);
+    const { keyId } = operation;
+    if (operation.do === 'generate') {
+      const isNew = (await hsm.findKey({ id: keyId }).catch(rethrowAsKeysError)) === null;
+      const created = await this.#generateLocally(hsm, keyId, operation.algorithm);
+      if (isNew) this.#unrecorded.add(keyId);
+      setTimeout(() => this.#unrecorded.delete(keyId), UNRECORDED_MS).unref();
+      return created;
+    }
+    const { part } = operation;
+    if (part !== undefined && this.#unrecorded.has(part)) return useLocally(hsm, uriById(part), operation);
+    const { residence, parts } = await locationOf(keyId);
+    const uri = residence[node];
+    if (uri === undefined || (part !== undefined && !Object.values(parts ?? {}).includes(part)))
+      throw new KeysError('no-such-key', `the HSM of ${node} does not have this key`);
+    return useLocally(hsm, part ? uriById(part) : uri, operation);
   }
 
   async #generateLocally(hsm: Hsm, keyId: string, algorithm: KeyAlgorithm): Promise<GeneratedHsmKey> {
@@ -196,16 +262,21 @@ const unreachableMessage = (keyId: string, hsm: Hsm | null): string =>
     ? `key ${keyId} was made in an HSM, and ${IN_NO_TOKEN}`
     : `key ${keyId} is in an HSM, and no HSM is set up on this gateway`;
 
-/** Signs a random challenge that cannot be mistaken for a message or certificate, and discards the signature. */
-async function testKeyIn(hsm: Hsm, { keyId, publicKey }: HsmKeyRef): Promise<HsmKeyTestResult> {
-  const uri = await hsm.findKey({ id: keyId }).catch(rethrowAsKeysError);
+const uriById = (id: string): string => `pkcs11:id=${id};type=private`;
+
+async function importInto(hsm: Hsm, id: string, key: KeyObject): Promise<string> {
+  const pkcs8 = key.export({ type: 'pkcs8', format: 'der' });
+  return hsm
+    .importKey({ id, pkcs8 })
+    .catch(rethrowAsKeysError)
+    .finally(() => pkcs8.fill(0));
+}
+
+async function testKeyIn(hsm: Hsm, key: HsmKeyRef): Promise<HsmKeyTestResult> {
+  const uri = await hsm.findKey({ id: key.part ?? key.keyId }).catch(rethrowAsKeysError);
   if (uri === null) return { kind: 'lacking' };
-  const scheme = TEST_SCHEMES[publicKey.asymmetricKeyType ?? ''];
-  if (!scheme) return { kind: 'unproved' };
-  const tbs = Buffer.concat([Buffer.from('Sealgate looks for a key\0'), randomBytes(CHALLENGE_BYTES)]);
   try {
-    const signature = await useLocally(hsm, uri, { do: 'sign', keyId, scheme, tbs });
-    return verifySignature({ scheme }, publicKey, tbs, signature)
+    return (await holdsKey(key, (operation) => useLocally(hsm, uri, operation)))
       ? { kind: 'proved', uri }
       : { kind: 'lacking' };
   } catch (error) {
@@ -220,17 +291,26 @@ function verifyResult(
   operation: KeyOperation,
   response: Uint8Array,
 ): Uint8Array {
-  if (operation.do !== 'sign' || verifySignature(operation, publicKey, operation.tbs, response))
+  if (
+    operation.do !== 'sign' ||
+    operation.prehashed ||
+    verifySignature(operation, publicKey, operation.tbs, response)
+  )
     return response;
-  throw new KeysError('unavailable', `the HSM signed with a key other than ${keyId}`);
+  throw signedWithAnotherKey(keyId);
 }
+
+export const signedWithAnotherKey = (keyId: string): KeysError =>
+  new KeysError('unavailable', `the HSM signed with a key other than ${keyId}`);
 
 async function useLocally(hsm: Hsm, uri: string, operation: KeyOperation): Promise<Uint8Array> {
   switch (operation.do) {
-    case 'sign':
-      return hsm.sign({ uri, scheme: operation.scheme, tbs: operation.tbs }).catch(rethrowAsKeysError);
+    case 'sign': {
+      const { scheme, tbs, prehashed } = operation;
+      return hsm.sign({ uri, scheme, tbs, ...(prehashed && { prehashed }) }).catch(rethrowAsKeysError);
+    }
     case 'unwrapRsa': {
-      const { do: _, keyId: __, ...request } = operation;
+      const { do: _, keyId: __, part: ___, ...request } = operation;
       const random = randomBytes(operation.lengthBytes);
       return hsm.unwrapRsa({ uri, ...request }).catch((error: Error & { code?: string }) => {
         // A module's verdict on a ciphertext must not leak.

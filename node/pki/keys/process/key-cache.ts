@@ -10,13 +10,13 @@ import { LRUCache } from 'lru-cache';
 import type { PrivateKey } from 'openpgp';
 import { z } from 'zod';
 import { parseCanonicalJson } from '#domain/kernel/canonical-json.ts';
-import { type HsmKeyUris, keyStream } from '#domain/pki/keys/key-record.ts';
+import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { type SealedSecret, secretOfRecord } from '#domain/pki/keys/sealed-secret.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import { ModuleUnavailableError } from '#node/platform/runtime/lazy.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
-import { type HsmKeyRef, hsmKeyRef } from './hsm-keys.ts';
+import { type HsmKeyRef, type HsmLocation, type HsmOpenPgpRef, hsmKeyRef } from './hsm-keys.ts';
 import { readOpenPgpSecret } from './lazy-openpgp.ts';
 import { recordedSecretSchema, type SecretForm } from './sealed-secret.ts';
 import type { VaultKeys } from './vault-keys.ts';
@@ -29,17 +29,20 @@ const SECRET_VERSION = 1;
 
 type KeyForm = Exclude<SecretForm, 'password'>;
 
-export type OpenedKey =
+export type SoftwareKey =
   | { readonly form: 'pkcs8'; readonly key: KeyObject }
-  | { readonly form: 'openpgp'; readonly key: PrivateKey }
-  | HsmKeyRef;
+  | { readonly form: 'openpgp'; readonly key: PrivateKey };
+
+export type OpenedKey = SoftwareKey | HsmKeyRef | HsmOpenPgpRef;
 
 const recordedKey = z.object({ keyId: z.string(), secret: recordedSecretSchema });
 
 const recordedPublicKey = z.object({ publicKey: z.base64url() });
-const recordedHsmUris = z.object({ resident: z.record(z.string(), z.string()).default({}) });
+const recordedUsage = z.object({ usage: z.string() });
+const recordedParts = z.object({ hsmParts: z.record(z.string(), z.string()).optional() });
+const recordedHsmUris = recordedParts.extend({ resident: z.record(z.string(), z.string()).default({}) });
 const recordedGateway = z.object({ gateway: z.string() });
-const recordedHandle = recordedGateway.extend({ uri: z.string() });
+const recordedHandle = recordedGateway.extend({ uri: z.string(), ...recordedParts.shape });
 
 export class KeyCache {
   readonly #ledger: Pick<LedgerPort, 'readStream'>;
@@ -71,7 +74,7 @@ export class KeyCache {
     if (cached && this.#now() < cached.untilMs) return cached.key;
     const entry = this.#cache(keyId, this.#openFromLog(keyId));
     const key = await entry.key;
-    if (key.form === 'resident') entry.untilMs = this.#now() + HSM_KEY_CACHE_MS;
+    if ('residence' in key) entry.untilMs = this.#now() + HSM_KEY_CACHE_MS;
     return key;
   }
 
@@ -109,11 +112,26 @@ export class KeyCache {
     setTimeout(() => this.#unrecorded.delete(key.keyId), CACHE_MS_MAX).unref();
   }
 
-  /** An HSM key's URI on each gateway. Rejects with `no-such-key` for a non-HSM key. */
-  async residenceOf(keyId: string): Promise<HsmKeyUris> {
-    const uriByGateway = await this.#hsmUrisInLog(keyId);
-    if (!uriByGateway) throw new KeysError('no-such-key', `key ${keyId} is not stored in an HSM`);
-    return uriByGateway;
+  /** Rejects with `no-such-key` for a non-HSM key. */
+  async locationOf(keyId: string): Promise<HsmLocation> {
+    const location = await this.#locationInLog(keyId);
+    if (!location) throw new KeysError('no-such-key', `key ${keyId} is not stored in an HSM`);
+    return location;
+  }
+
+  /** An HSM key as the log has it now, or null for a software key. Evicts a software copy that predates its move. */
+  async hsmKey(keyId: string): Promise<HsmKeyRef | HsmOpenPgpRef | null> {
+    const key = await this.#hsmKeyInLog(keyId);
+    if (key) this.#decrypted.delete(keyId);
+    return key;
+  }
+
+  /** The key from its sealed secret, even if it has been moved into an HSM. */
+  async sealedCopy(keyId: string): Promise<{ key: SoftwareKey; decrypts: boolean }> {
+    const key = await this.#openSecret(keyId);
+    const [first] = await this.#ledger.readStream(keyStream(keyId));
+    const { usage } = recordedUsage.parse(parseCanonicalJson(first!.payload));
+    return { key, decrypts: usage === 'encrypt' || usage === 'both' };
   }
 
   lend(keyId: string, key: KeyObject, forMs: number): void {
@@ -126,7 +144,7 @@ export class KeyCache {
     this.#lent.delete(keyId);
   }
 
-  /** The recorded SubjectPublicKeyInfo. Rejects with `no-such-key` if no event carries it. */
+  /** The recorded SubjectPublicKeyInfo or OpenPGP public key. Rejects with `no-such-key` if no event carries it. */
   async publicKeyOf(keyId: string): Promise<Buffer> {
     const [first] = await this.#ledger.readStream(keyStream(keyId));
     const recorded = first && recordedPublicKey.safeParse(parseCanonicalJson(first.payload));
@@ -143,29 +161,41 @@ export class KeyCache {
     return entry;
   }
 
-  /** Null for a key that is sealed in the log; empty for an HSM key that no gateway can currently reach. */
-  async #hsmUrisInLog(keyId: string): Promise<HsmKeyUris | null> {
+  /** Null for a key that is sealed in the log. An HSM key that no gateway can currently reach has no URIs. */
+  async #locationInLog(keyId: string): Promise<HsmLocation | null> {
     const [first, ...later] = await this.#ledger.readStream(keyStream(keyId));
     const created = first && recordedHsmUris.safeParse(parseCanonicalJson(first.payload));
     const uriByGateway = { ...(created?.success && created.data.resident) };
+    let parts = created?.data?.hsmParts;
     let isInHsm = Object.keys(uriByGateway).length > 0;
     for (const { kind, payload } of later) {
       if (kind === 'KeyErased') throw new KeysError('no-such-key', `key ${keyId} was erased`);
-      if (kind === 'KeyHandleAdded') {
-        const { gateway, uri } = recordedHandle.parse(parseCanonicalJson(payload));
+      if (kind === 'KeyHandleAdded' || kind === 'KeyMovedToHsm') {
+        const { gateway, uri, hsmParts } = recordedHandle.parse(parseCanonicalJson(payload));
         uriByGateway[gateway] = uri;
+        parts ??= hsmParts;
         isInHsm = true;
       } else if (kind === 'KeyHandleWithdrawn')
         delete uriByGateway[recordedGateway.parse(parseCanonicalJson(payload)).gateway];
     }
-    return isInHsm ? uriByGateway : null;
+    return isInHsm ? { residence: uriByGateway, parts } : null;
+  }
+
+  async #hsmKeyInLog(keyId: string): Promise<HsmKeyRef | HsmOpenPgpRef | null> {
+    const location = await this.#locationInLog(keyId);
+    if (!location) return null;
+    const { residence, parts } = location;
+    const publicKey = await this.publicKeyOf(keyId);
+    return parts
+      ? { form: 'resident-openpgp', keyId, publicKey, residence, parts }
+      : hsmKeyRef(keyId, publicKey, residence);
   }
 
   async #openFromLog(keyId: string): Promise<OpenedKey> {
-    const uriByGateway = await this.#hsmUrisInLog(keyId);
-    if (uriByGateway) return hsmKeyRef(keyId, await this.publicKeyOf(keyId), uriByGateway);
-    const unrecorded = this.#unrecorded.get(keyId);
-    if (unrecorded) return unrecorded;
+    return (await this.#hsmKeyInLog(keyId)) ?? this.#unrecorded.get(keyId) ?? this.#openSecret(keyId);
+  }
+
+  async #openSecret(keyId: string): Promise<SoftwareKey> {
     const stream = keyStream(keyId);
     const [first] = await this.#ledger.readStream(stream);
     if (!first) throw new KeysError('no-such-key', `no key ${keyId}`);
@@ -189,7 +219,7 @@ export function keyIdOf(eventRef: SecretEventRef): string {
 }
 
 /** Zeroes `secret`. */
-async function parsePrivateKey(form: SecretForm, secret: Buffer): Promise<OpenedKey> {
+async function parsePrivateKey(form: SecretForm, secret: Buffer): Promise<SoftwareKey> {
   try {
     if (form === 'password') throw new Error('a password');
     if (form === 'openpgp') return { form, key: await readOpenPgpSecret(Uint8Array.from(secret)) };

@@ -21,7 +21,7 @@ import {
 } from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import type { HsmPort, HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
+import type { HsmPort, HsmStatus, HsmUse, SealingLimit } from '#node/pki/hsm/port.ts';
 import { clusterKeyHolders, tokenKeyOf } from '#node/pki/keys/cluster-key-holders.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
@@ -198,7 +198,7 @@ export class MasterKeyJob {
 export interface OwnTokenPorts {
   readonly node: string;
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
-  readonly hsm: Pick<HsmPort, 'status' | 'wrappingKey' | 'isTrusted' | 'ignoredGuard'>;
+  readonly hsm: Pick<HsmPort, 'status' | 'wrappingKey' | 'isTrusted' | 'ignoredGuard' | 'sealingLimit'>;
 }
 
 type TokenFacts = Omit<GatewayToken, 'node' | 'trusts'>;
@@ -261,10 +261,13 @@ export class OwnToken {
     if (state !== 'ready' || !token) return null;
     const facts = { token: tokenUri(token), wrappingKey: toBase64Url(await hsm.wrappingKey({})) };
     const lacking = (requested: HsmUse) => lacks.find(({ use }) => use === requested)?.mechanism;
+    const limit = lacking('seal') ? null : await hsm.sealingLimit({});
+    // A bare attribute name would mean that the token ignores the attribute.
+    const rejected = (to: SealingLimit['to']) => (limit?.to === to ? `support for ${limit.rejected}` : null);
     // A token that reveals keys to anyone with the PIN cannot hold the cluster key either.
-    const toSeal = lacking('seal') ?? (await hsm.ignoredGuard({}));
+    const toSeal = lacking('seal') ?? rejected('seal') ?? (await hsm.ignoredGuard({}));
     if (toSeal) return { ...facts, lacks: { to: 'seal', mechanism: toSeal } };
-    const toShare = lacking('move-sealing-key');
+    const toShare = lacking('move-sealing-key') ?? rejected('share');
     return toShare ? { ...facts, lacks: { to: 'share', mechanism: toShare } } : facts;
   }
 }

@@ -7,6 +7,7 @@
 import { constants, createHash, createPrivateKey, type KeyObject, privateEncrypt } from 'node:crypto';
 import { enums } from 'openpgp';
 import type { HashName } from '#node/formats/crypto/key-operations/port.ts';
+import { mpi } from '#node/formats/crypto/openpgp/packets.ts';
 import { DIGEST_INFO } from '#node/formats/crypto/rsa-padding.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import {
@@ -20,6 +21,7 @@ import { signAsync } from './sign-async.ts';
 
 const PKCS8_ED25519 = Buffer.from('302e020100300506032b657004220420', 'hex'); // RFC 8410 §7, the 32-octet seed follows
 const PKCS8_ED448 = Buffer.from('3047020100300506032b6571043b0439', 'hex'); // the same with 57 octets
+const PKCS8_X25519 = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
 /** A conversion costs more than an Ed25519 signature, so it is cached for the life of the packet. */
 const converted = new WeakMap<SecretPacket, KeyObject | null>();
@@ -45,6 +47,14 @@ function convert(packet: SecretPacket): KeyObject | null {
     default:
       return null;
   }
+}
+
+/** Also converts ECDH keys, for an import into an HSM. OpenPGP stores a Curve25519 scalar big-endian (RFC 9580 §5.5.5.6.1). */
+export function anyKeyObjectOf(packet: SecretPacket): KeyObject | null {
+  if (packet.algorithm !== enums.publicKey.ecdh) return keyObjectOf(packet);
+  const params = paramsOf<EcParams>(packet);
+  const isX25519 = packet.getAlgorithmInfo().curve === 'curve25519Legacy';
+  return isX25519 ? pkcs8Key(PKCS8_X25519, params.d.toReversed()) : ecKey(params);
 }
 
 const numberOf = (octets: Uint8Array): bigint => BigInt(`0x${Buffer.from(octets).toString('hex') || '0'}`);
@@ -100,7 +110,7 @@ function pkcs8Key(prefix: Buffer, seed: Uint8Array): KeyObject {
 
 type SigningHash = Exclude<HashName, 'sha1'>; // RFC 9580 §9.5: signing with SHA-1 is not allowed.
 
-interface SigningInput {
+export interface SigningInput {
   readonly hash: HashName;
   readonly input: Uint8Array;
   readonly prehashed: boolean;
@@ -138,7 +148,7 @@ function rsaSignature(key: KeyObject, hash: SigningHash, request: SigningInput):
   return privateEncrypt({ key, padding: constants.RSA_PKCS1_PADDING }, info);
 }
 
-function digestOf(hash: SigningHash, request: SigningInput): Uint8Array {
+export function digestOf(hash: SigningHash, request: SigningInput): Uint8Array {
   if (!request.prehashed) return createHash(hash).update(request.input).digest();
   const requested = Number(hash.slice(3)) / 8;
   if (request.input.length !== requested)
@@ -146,14 +156,6 @@ function digestOf(hash: SigningHash, request: SigningInput): Uint8Array {
   return request.input;
 }
 
-/** RFC 9580 §3.2: bit count, then the octets without leading zeros. */
-function mpi(octets: Uint8Array): Buffer {
-  const first = octets.findIndex((octet) => octet !== 0);
-  const value = first < 0 ? octets.subarray(octets.length) : octets.subarray(first);
-  const bits = value.length === 0 ? 0 : value.length * 8 - Math.clz32(value[0] as number) + 24;
-  return Buffer.concat([Buffer.from([bits >> 8, bits & 0xff]), value]);
-}
-
-function mpiPair(rs: Uint8Array): Buffer {
+export function mpiPair(rs: Uint8Array): Buffer {
   return Buffer.concat([mpi(rs.subarray(0, rs.length / 2)), mpi(rs.subarray(rs.length / 2))]);
 }

@@ -8,12 +8,15 @@
 import { constants, privateDecrypt, randomBytes } from 'node:crypto';
 import { setImmediate } from 'node:timers/promises';
 import {
+  type AnyKeyPacket,
   type AnyPacket,
   config,
   enums,
   PacketList,
   type PrivateKey,
   PublicKeyEncryptedSessionKeyPacket,
+  PublicSubkeyPacket,
+  SecretSubkeyPacket,
 } from 'openpgp';
 import type { OpenPgpSessionKey } from '#node/formats/crypto/key-operations/port.ts';
 import { keyObjectOf } from './openpgp-key-object.ts';
@@ -27,28 +30,40 @@ const TRIALS_MAX = 32;
 const RANDOM_KEY_BYTES = 32;
 
 /** The fields of openpgp.js's PKESK packet, which its type declarations omit. */
-interface Pkesk {
+export interface Pkesk {
   readonly version: number;
   readonly publicKeyID: { isWildcard(): boolean; toHex(): string };
   readonly publicKeyAlgorithm: number;
-  readonly encrypted: { readonly c?: Uint8Array };
+  readonly encrypted: {
+    readonly c?: Uint8Array;
+    readonly V?: Uint8Array;
+    readonly C?: { readonly data: Uint8Array };
+  };
   readonly sessionKey: Uint8Array;
   readonly sessionKeyAlgorithm: number | null;
   decrypt(packet: SecretPacket): Promise<void>;
 }
 
-export async function sessionKeyOf(key: PrivateKey, pkesk: Uint8Array): Promise<OpenPgpSessionKey | null> {
+export const sessionKeyOf = (key: PrivateKey, pkesk: Uint8Array): Promise<OpenPgpSessionKey | null> =>
+  findSessionKey(unlockedPackets(key), pkesk, openPkesk);
+
+/** `parts` are the primary key and the subkeys whose secret `open` can use. */
+export async function findSessionKey<Part extends AnyKeyPacket>(
+  parts: readonly Part[],
+  pkesk: Uint8Array,
+  open: (packet: Pkesk, part: Part) => Promise<OpenPgpSessionKey | null>,
+): Promise<OpenPgpSessionKey | null> {
   let rejected: OpenPgpSessionKey | null = null;
   let trials = 0;
   for (const found of await packetsIn(pkesk)) {
     if (!(found instanceof PublicKeyEncryptedSessionKeyPacket)) continue;
     const packet = found as unknown as Pkesk;
     const anonymous = packet.publicKeyID.isWildcard();
-    for (const secret of anonymous ? packetsToTry(key, packet) : packetsByKeyId(key, packet)) {
+    for (const secret of anonymous ? packetsToTry(parts, packet) : packetsByKeyId(parts, packet)) {
       trials += 1;
       if (trials > TRIALS_MAX) return rejected;
       if (trials > 1) await setImmediate();
-      const opened = await openPkesk(packet, secret);
+      const opened = packet.publicKeyAlgorithm === secret.algorithm ? await open(packet, secret) : null;
       if (opened) return opened;
       if (!anonymous) rejected = randomSessionKey(packet.version);
     }
@@ -56,13 +71,15 @@ export async function sessionKeyOf(key: PrivateKey, pkesk: Uint8Array): Promise<
   return rejected;
 }
 
-const packetsByKeyId = (key: PrivateKey, packet: Pkesk): SecretPacket[] =>
-  unlockedPackets(key).filter((secret) => secret.getKeyID().toHex() === packet.publicKeyID.toHex());
+const packetsByKeyId = <Part extends AnyKeyPacket>(parts: readonly Part[], packet: Pkesk): Part[] =>
+  parts.filter((secret) => secret.getKeyID().toHex() === packet.publicKeyID.toHex());
 
 /** For an anonymous recipient: the subkeys with its algorithm, or the primary key if there are none. */
-function packetsToTry(key: PrivateKey, packet: Pkesk): SecretPacket[] {
-  const matching = unlockedPackets(key).filter((secret) => secret.algorithm === packet.publicKeyAlgorithm);
-  const subkeys = matching.filter((secret) => secret !== key.keyPacket);
+function packetsToTry<Part extends AnyKeyPacket>(parts: readonly Part[], packet: Pkesk): Part[] {
+  const matching = parts.filter((secret) => secret.algorithm === packet.publicKeyAlgorithm);
+  const subkeys = matching.filter(
+    (secret) => secret instanceof SecretSubkeyPacket || secret instanceof PublicSubkeyPacket,
+  );
   return subkeys.length > 0 ? subkeys : matching;
 }
 
@@ -88,7 +105,6 @@ const randomSessionKey = (version: number): OpenPgpSessionKey => ({
 });
 
 async function openPkesk(packet: Pkesk, secret: SecretPacket): Promise<OpenPgpSessionKey | null> {
-  if (packet.publicKeyAlgorithm !== secret.algorithm) return null;
   const { rsaEncryptSign, rsaEncrypt } = enums.publicKey;
   if (secret.algorithm === rsaEncryptSign || secret.algorithm === rsaEncrypt) return openRsa(packet, secret);
   try {
@@ -116,6 +132,18 @@ function openRsa(packet: Pkesk, secret: SecretPacket): OpenPgpSessionKey | null 
   const opened = unpadSessionKey(block, packet.version === 6);
   block.fill(0);
   return opened && { algorithm: opened.cipher === null ? null : cipherName(opened.cipher), key: opened.key };
+}
+
+/** The possible lengths of `[cipher] | key | checksum`, the usual one first. */
+export const payloadLengths = ({ version }: Pkesk): number[] =>
+  KEY_BYTES.map((bytes) => bytes + (version === 6 ? 2 : 3));
+
+/** The session key in `[cipher] | key | checksum`, or null if that is not what the payload is. */
+export function sessionKeyIn(payload: Uint8Array, { version }: Pkesk): OpenPgpSessionKey | null {
+  const head = version === 6 ? 0 : 1;
+  const keyBytes = KEY_BYTES.find((bytes) => head + bytes + 2 === payload.length);
+  if (!keyBytes || (cipherFits(payload, 0, keyBytes, head) & checksumFits(payload, head)) === 0) return null;
+  return { algorithm: head === 0 ? null : cipherName(payload[0] as number), key: payload.subarray(head, -2) };
 }
 
 function cipherName(number: number | null): string {

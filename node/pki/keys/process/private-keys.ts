@@ -16,12 +16,18 @@ import { type HsmKeys, hsmKeyRef } from './hsm-keys.ts';
 import { type KeyCache, keyIdOf, type OpenedKey } from './key-cache.ts';
 import {
   extendedOpenPgpKey,
+  extendOpenPgpInHsm,
+  generateOpenPgpInHsm,
+  importOpenPgpIntoHsm,
   importOpenPgpKey,
   keyObjectOf,
   lockedOpenPgpKey,
   makeOpenPgpKey,
+  sessionKeyInHsm,
   sessionKeyOf,
   signatureValue,
+  signInHsm,
+  testOpenPgpInHsm,
 } from './lazy-openpgp.ts';
 import { nodeAuthorities } from './node-authorities.ts';
 import type { NewOpenPgpKey } from './openpgp-keys.ts';
@@ -94,9 +100,27 @@ export function privateKeys(deps: KeysDeps): KeysPort {
       return created;
     },
     async testHsmKey({ keyId }) {
-      const key = await keys.get(keyId);
-      if (key.form !== 'resident') return { kind: 'lacking' };
-      return hsmKeys.test({ ...key, residence: await keys.residenceOf(keyId) }); // The current URIs, not the cached ones.
+      const key = await keys.hsmKey(keyId);
+      if (!key) return { kind: 'lacking' };
+      return key.form === 'resident' ? hsmKeys.test(key) : testOpenPgpInHsm(hsmKeys, key);
+    },
+    async copyToHsm({ keyId }) {
+      const { key: opened, decrypts } = await keys.sealedCopy(keyId);
+      await vaultKeys.sealApartFromNow();
+      if (opened.form === 'openpgp') return importOpenPgpIntoHsm(hsmKeys, keyId, opened.key);
+      return hsmKeys.import([{ id: keyId, key: opened.key, decrypts }]);
+    },
+    async generateOpenPgpInHsm(request) {
+      const keyId = keyIdOf(request.eventRef);
+      await keys.refuseKnown(keyId);
+      return generateOpenPgpInHsm(hsmKeys, keyId, request);
+    },
+    async extendOpenPgpInHsm({ keyId, eventRef }) {
+      const key = await keys.hsmKey(keyId);
+      if (key?.form !== 'resident-openpgp')
+        throw new KeysError('wrong-key-type', 'not an OpenPGP key in an HSM');
+      await keys.refuseKnown(keyIdOf(eventRef));
+      return extendOpenPgpInHsm(hsmKeys, key, keyIdOf(eventRef));
     },
     hsmKeyUsage: async () => hsmKeys.usage(),
     generateOpenPgp: async (request) => sealOpenPgp(await makeOpenPgpKey(request), request),
@@ -146,7 +170,7 @@ export function privateKeys(deps: KeysDeps): KeysPort {
     },
     async sign({ keyId, scheme, tbs }) {
       const key = await keys.get(keyId);
-      if (key.form !== 'resident') return signWith(key, scheme, tbs);
+      if (key.form !== 'resident') return signWith(softwareKey(key), scheme, tbs);
       refuseSha1(scheme);
       return hsmKeys.use(key, { do: 'sign', keyId, scheme, tbs });
     },
@@ -154,19 +178,25 @@ export function privateKeys(deps: KeysDeps): KeysPort {
       const { keyId, transport, ciphertext, lengthBytes } = request;
       const key = await keys.get(keyId);
       if (key.form === 'resident') return hsmKeys.use(key, { do: 'unwrapRsa', ...request });
-      return unwrapRsa(keyOfType(key, 'rsa'), transport, ciphertext, lengthBytes);
+      return unwrapRsa(keyOfType(softwareKey(key), 'rsa'), transport, ciphertext, lengthBytes);
     },
     async deriveSharedSecret(request) {
       const key = await keys.get(request.keyId);
       if (key.form === 'resident') return hsmKeys.use(key, { do: 'deriveSharedSecret', ...request });
-      return sharedSecretWith(key, request.peerPublicKey);
+      return sharedSecretWith(softwareKey(key), request.peerPublicKey);
     },
     decapsulate: async ({ keyId, ciphertext }) =>
       decapsulateWith(softwareKey(await keys.get(keyId)), ciphertext),
-    openPgpSessionKey: async ({ keyId, pkesk }) => sessionKeyOf(openPgpOf(await keys.get(keyId)), pkesk),
+    async openPgpSessionKey({ keyId, pkesk }) {
+      const key = await keys.get(keyId);
+      return key.form === 'resident-openpgp'
+        ? sessionKeyInHsm(hsmKeys, key, pkesk)
+        : sessionKeyOf(openPgpOf(key), pkesk);
+    },
     openPgpSign: async (request) => {
-      const key = openPgpOf(await keys.get(request.keyId));
-      const packet = unlockedPackets(key).find((p) => p.getFingerprint() === request.fingerprint);
+      const key = await keys.get(request.keyId);
+      if (key.form === 'resident-openpgp') return signInHsm(hsmKeys, key, request);
+      const packet = unlockedPackets(openPgpOf(key)).find((p) => p.getFingerprint() === request.fingerprint);
       const signer = packet && (await keyObjectOf(packet));
       if (!signer) throw new KeysError('no-such-key', 'the key has no signing key with this fingerprint');
       return signatureValue(packet.algorithm, signer, request);

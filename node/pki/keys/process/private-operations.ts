@@ -2,14 +2,12 @@
 import { constants, createPublicKey, decapsulate, diffieHellman, type KeyObject } from 'node:crypto';
 import type { SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
-import type { OpenedKey } from './key-cache.ts';
+import type { OpenedKey, SoftwareKey } from './key-cache.ts';
 import { signAsync } from './sign-async.ts';
-
-export type SoftwareKey = Exclude<OpenedKey, { form: 'resident' }>;
 
 /** For operations that need the key material. Throws `key-stays` for an HSM (`resident`) key. */
 export function softwareKey(opened: OpenedKey): SoftwareKey {
-  if (opened.form !== 'resident') return opened;
+  if (!('residence' in opened)) return opened;
   throw new KeysError(
     'key-stays',
     'this private key is stored in a hardware security module and cannot be exported',

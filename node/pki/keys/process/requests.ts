@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { PASSWORD_FORMS } from '#domain/partners/pdf/password-form.ts';
 import { ACCOUNT_OPENED, PASSWORD_RESET } from '#domain/partners/webmail/webmail-account.ts';
+import { HSM_OPENPGP_ALGORITHMS } from '#domain/pki/keys/key-storage-policy.ts';
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
 import type { ForwardedOperationsPort } from '#node/pki/keys/forwarding-port.ts';
 import { algorithm, hash, scheme, transport } from '#node/pki/keys/operation-schemas.ts';
@@ -62,19 +63,27 @@ const unwrapRsa = {
 };
 const deriveSharedSecret = { keyId, peerPublicKey: octets };
 
+const part = keyId.optional();
+const newOpenPgpKey = {
+  userId: z.strictObject({ name: z.string().max(200), address: z.string().min(3).max(320).optional() }),
+  certifiesOnly: z.boolean().optional(),
+  eventRef,
+  expiresInSeconds: z.number().int().min(0).max(LIFETIME_SECONDS_MAX),
+};
+
 export const REQUESTS = {
   generate: z.strictObject({ algorithm, subject, eventRef }),
   generateInHsm: z.strictObject({ algorithm, eventRef }),
   testHsmKey: z.strictObject({ keyId }),
   hsmKeyUsage: z.strictObject({}),
+  copyToHsm: z.strictObject({ keyId }),
   generateOpenPgp: z.strictObject({
-    userId: z.strictObject({ name: z.string().max(200), address: z.string().min(3).max(320).optional() }),
+    ...newOpenPgpKey,
     algorithm: z.enum(['curve25519', 'rsa3072', 'rsa4096']),
-    certifiesOnly: z.boolean().optional(),
     subject,
-    eventRef,
-    expiresInSeconds: z.number().int().min(0).max(LIFETIME_SECONDS_MAX),
   }),
+  generateOpenPgpInHsm: z.strictObject({ ...newOpenPgpKey, algorithm: z.enum(HSM_OPENPGP_ALGORITHMS) }),
+  extendOpenPgpInHsm: z.strictObject({ keyId, eventRef }),
   importPrivateKey: z.strictObject({ pkcs8: octets, password: z.string().optional(), subject, eventRef }),
   importOpenPgp: z.strictObject({ secretKey: octets, passphrase: z.string(), subject, eventRef }),
   extendOpenPgp: z.strictObject({
@@ -109,7 +118,7 @@ export const REQUESTS = {
   eraseAuthorityKeys: z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), keyId }),
   replicateDataKey: z.strictObject({ subject }),
   eraseDataKey: z.strictObject({
-    subject: subject.regex(/^(person|partner|import)\//),
+    subject: subject.regex(/^(person|partner|import|authority)\//),
     keyIds: z.array(keyId),
   }),
   sign: z.strictObject(sign),
@@ -196,9 +205,9 @@ export const GATEWAY_REQUESTS = {
   operateFor: z.strictObject({
     gateway: nodeId,
     operation: z.discriminatedUnion('do', [
-      z.strictObject({ do: z.literal('sign'), ...sign }),
-      z.strictObject({ do: z.literal('unwrapRsa'), ...unwrapRsa }),
-      z.strictObject({ do: z.literal('deriveSharedSecret'), ...deriveSharedSecret }),
+      z.strictObject({ do: z.literal('sign'), ...sign, part, prehashed: z.boolean().optional() }),
+      z.strictObject({ do: z.literal('unwrapRsa'), ...unwrapRsa, part }),
+      z.strictObject({ do: z.literal('deriveSharedSecret'), ...deriveSharedSecret, part }),
       z.strictObject({ do: z.literal('generate'), keyId, algorithm }),
     ]),
   }),

@@ -121,7 +121,7 @@ export async function runKeys(
     sealServerKey: ({ pkcs8 }) => vaultKeys.seal(`tls-server/${randomUUID()}`, SERVER_KEY, 'pkcs8', pkcs8),
     openServerKey: async ({ secret }) => (await vaultKeys.open(secret, SERVER_KEY)).secret,
   };
-  const forGateways = hsmKeys.forGateways((keyId) => keyCache.residenceOf(keyId));
+  const forGateways = hsmKeys.forGateways((keyId) => keyCache.locationOf(keyId));
   const servers = [
     await serveKeys(layout.keysGatewaysSocket, forGateways, GATEWAY_REQUESTS, log),
     await serveKeys(layout.keysDecisionsSocket, forWeb, WEB_REQUESTS, log),

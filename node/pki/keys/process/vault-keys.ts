@@ -24,6 +24,8 @@ import { SoftwareClusterKey, type WrappingKey } from './wrapping.ts';
 const KEY_BYTES = 32;
 /** Under a prefix whose values every release rewraps when it rotates the cluster key. */
 const JOURNAL_KEY = 'token-key/offline-journal';
+/** While this entry exists, each new private key of a user gets a data key of its own. Its value has no meaning. */
+const SEAL_APART = 'seal-apart';
 
 type KeyVault = Pick<VaultPort, 'get' | 'put' | 'replace' | 'names'>;
 
@@ -64,9 +66,11 @@ export class VaultKeys {
 
   async #dataKeyFor(owner: string): Promise<{ subject: string; dataKey: Buffer }> {
     const make = (): Buffer => randomBytes(KEY_BYTES);
-    if (!this.#offline || !/^(person|partner)\//.test(owner) || !(await this.#offline.status()).active)
-      return { subject: owner, dataKey: await this.secret(`data-key/${owner}`, make) };
     const candidate = offlineSubject(owner, randomBytes(8).toString('hex'));
+    if (!this.#offline || !/^(person|partner)\//.test(owner) || !(await this.#offline.status()).active) {
+      const subject = owner.startsWith('person/') && (await this.#vault.get(SEAL_APART)) ? candidate : owner;
+      return { subject, dataKey: await this.secret(`data-key/${subject}`, make) };
+    }
     const fresh = make();
     const wrapped = await this.#withJournalKey((key) => key.wrap(candidate, fresh)).finally(() =>
       fresh.fill(0),
@@ -77,6 +81,15 @@ export class VaultKeys {
       wrapped,
     });
     return { subject, dataKey: await this.#unwrapFromJournal(subject, stored) };
+  }
+
+  /**
+   * Must precede the first move of a key into an HSM. A user's data key is deleted once all that it seals has been
+   * moved, and must not meanwhile seal a new key, which would be lost.
+   */
+  async sealApartFromNow(): Promise<void> {
+    if (!(await this.#vault.get(SEAL_APART)))
+      await this.#vault.put(SEAL_APART, randomBytes(16), { onlyIfAbsent: true });
   }
 
   async #inJournal(subject: string): Promise<Buffer | null> {

@@ -7,14 +7,23 @@ import { api } from '../../../api/client.ts';
 import type { HsmKeys } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { actionProps, SecondaryButton } from '../../../components/buttons.tsx';
+import { SelectField } from '../../../components/fields.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { BodyText, Hint } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { HsmImportButton } from './hsm-import-dialog.tsx';
 
 const KINDS = ['authorities', 'signing', 'decryption', 'dkim'] as const;
+const OPENPGP_ALGORITHMS = {
+  rsa3072: 'RSA 3072',
+  rsa4096: 'RSA 4096',
+  nistp256: 'NIST P-256',
+  nistp384: 'NIST P-384',
+  curve25519: 'Curve25519',
+};
 
 /** Renders nothing if no HSM is in use. */
 export function HsmKeysCard() {
@@ -25,7 +34,7 @@ export function HsmKeysCard() {
   return (
     <Surface title={t('residentKeys.title')}>
       <KeyKindsForm hsm={hsm} />
-      {hsm.hasHsm && <RescanButton />}
+      {hsm.hasHsm && <TokenActions hasCopies={hsm.keys.some(({ sealedCopy }) => sealedCopy)} />}
     </Surface>
   );
 }
@@ -36,14 +45,19 @@ function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }
   const [draft, setDraft] = useState<HsmKeys['residence'] | null>(null);
   const [saving, setSaving] = useState(false);
   const selectedKinds = draft ?? savedKinds;
-  const isChanged = KINDS.some((kind) => selectedKinds[kind] !== savedKinds[kind]);
-  const singleCopyKeys = keys.filter(({ tokens, usage }) => tokens === 1 && /encrypt|both/.test(usage));
+  const { openpgp, ...otherKinds } = selectedKinds;
+  const isChanged =
+    openpgp !== savedKinds.openpgp || KINDS.some((kind) => selectedKinds[kind] !== savedKinds[kind]);
+  const copies = keys.filter(({ sealedCopy }) => sealedCopy).length;
+  const singleCopyKeys = keys.filter(
+    ({ tokens, usage, sealedCopy }) => tokens === 1 && !sealedCopy && /encrypt|both/.test(usage),
+  );
   const unreachableKeys = keys.filter(
     ({ tokens, status, usage }) => tokens === 0 && (status === 'active' || /encrypt|both/.test(usage)),
   );
 
   const save = async (reason: string): Promise<void> => {
-    await api.residentKeys.choose.mutate({ ...selectedKinds, reason });
+    await api.residentKeys.choose.mutate({ ...otherKinds, openpgp: openpgp ?? null, reason });
     toast(t('residentKeys.done'));
     setDraft(null);
   };
@@ -60,7 +74,26 @@ function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }
           onChange={({ currentTarget: { checked } }) => setDraft({ ...selectedKinds, [kind]: checked })}
         />
       ))}
+      <Checkbox
+        label={t('residentKeys.openpgp')}
+        description={t('residentKeys.openpgpHint')}
+        checked={openpgp !== undefined}
+        disabled={!can('residentKeys.choose')}
+        onChange={({ currentTarget: { checked } }) =>
+          setDraft(checked ? { ...otherKinds, openpgp: savedKinds.openpgp ?? 'rsa3072' } : otherKinds)
+        }
+      />
+      {openpgp && (
+        <SelectField
+          label={t('residentKeys.algorithm')}
+          data={Object.entries(OPENPGP_ALGORITHMS).map(([value, label]) => ({ value, label }))}
+          value={openpgp}
+          disabled={!can('residentKeys.choose')}
+          onChange={(algorithm) => setDraft({ ...otherKinds, openpgp: algorithm })}
+        />
+      )}
       <Hint>{t('residentKeys.there', { count: keys.length })}</Hint>
+      {copies > 0 && <Hint>{t('residentKeys.copies', { count: copies })}</Hint>}
       {singleCopyKeys.length > 0 && (
         <Notice tone="calm">{t('residentKeys.alone', { count: singleCopyKeys.length })}</Notice>
       )}
@@ -86,8 +119,8 @@ function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }
   );
 }
 
-/** Rescans the HSM for keys, after a token has been copied or restored. */
-function RescanButton() {
+/** A rescan finds keys after a token has been copied or restored. */
+function TokenActions({ hasCopies }: { hasCopies: boolean }) {
   const { t } = useTranslation();
   const can = useCan();
   const find = useAction(() => api.residentKeys.find.mutate(), { invalidates: [['resident-keys']] });
@@ -96,6 +129,8 @@ function RescanButton() {
   return (
     <Stack gap="sm" mt="sm">
       <Group>
+        {can('residentKeys.importKeys') && <HsmImportButton step="import" />}
+        {can('residentKeys.eraseCopies') && <HsmImportButton step="erase" isHidden={!hasCopies} />}
         <SecondaryButton {...actionProps(find)}>{t('residentKeys.find')}</SecondaryButton>
       </Group>
       {data && (

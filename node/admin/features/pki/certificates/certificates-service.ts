@@ -192,8 +192,6 @@ async function requireNotIssuing({ models, ledger }: CertificatesDeps, sha256: s
   );
 }
 
-const OWN_OPENPGP_FORMATS = ['openpgp-secret', 'openpgp-revocation'] as const;
-
 async function detailOf(
   deps: CertificatesDeps,
   id: string,
@@ -239,7 +237,12 @@ async function detailOf(
     revocationReason: '',
     importedAtMs: partner?.importedAtMs ?? own?.since ?? null,
     importedBy: partner?.importedBy ?? '',
-    exports: ['openpgp-armored', 'openpgp-binary', ...(own ? OWN_OPENPGP_FORMATS : [])],
+    exports: [
+      'openpgp-armored',
+      'openpgp-binary',
+      ...(own && !own.facts.resident ? (['openpgp-secret'] as const) : []),
+      ...(own ? (['openpgp-revocation'] as const) : []),
+    ],
     abilities: [],
     reach: reachOf(models, row.id, row.addresses),
     history: await historyOf(deps, streams),

@@ -52,6 +52,11 @@ export function staysInHsm({ ownKeys }: ServiceDeps['models'], keyId: string): b
   return ownKeys.get(keyId)?.facts.resident !== undefined;
 }
 
+function refuseHsmKey(models: ServiceDeps['models'], keyId: string): void {
+  if (staysInHsm(models, keyId))
+    throw new AdminRefusal('not-exportable', 'Its private key is stored in the HSM and cannot be exported.');
+}
+
 interface PrivateKey {
   readonly keyId: string;
   /** The certificate's ID in the event log; empty for an OpenPGP key. */
@@ -65,11 +70,7 @@ function privateKeyOf({ models, keys }: ServiceDeps, id: string): PrivateKey {
   const certificate = models.certificates.get(fingerprint);
   if (certificate?.facts.keyId && !certificate.facts.usages.includes('ca')) {
     const { keyId, addresses } = certificate.facts;
-    if (staysInHsm(models, keyId))
-      throw new AdminRefusal(
-        'not-exportable',
-        'Its private key is stored in the HSM and cannot be exported.',
-      );
+    refuseHsmKey(models, keyId);
     return {
       keyId,
       certificate: fingerprint,
@@ -91,6 +92,7 @@ function privateKeyOf({ models, keys }: ServiceDeps, id: string): PrivateKey {
   const own = models.ownKeys.ofFingerprint(fingerprint);
   if (own?.facts.owner.kind === 'person') {
     const { keyId, owner } = own.facts;
+    refuseHsmKey(models, keyId);
     const publicKey = Buffer.from(own.facts.publicKey, 'base64url');
     return {
       keyId,

@@ -4,6 +4,8 @@
  * HSM responds but no longer has the key, or if no HSM is configured. An unreachable HSM changes nothing. `keys` proves
  * each handle with a signature. A handle is the key's PKCS #11 URI; `resident` maps each gateway to its handle.
  *
+ * A key that was moved into an HSM is copied into this gateway's token too, for as long as its sealed copy exists.
+ *
  * A missing key is retried with backoff: devices in a group take a moment to replicate a key, and most tokens never get
  * it. The newest of this gateway's own handles is checked every minute, since another token or an older copy would lack
  * it. All are checked if that one fails, and once a day.
@@ -11,13 +13,15 @@
 import { randomUUID } from 'node:crypto';
 import {
   type HsmKeyUris,
+  hasSealedCopy,
   type KeyCommand,
   keyRecordDecider,
   keyStream,
 } from '#domain/pki/keys/key-record.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { HsmKeyTestResult } from '#node/pki/keys/port.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
-import { execute } from '#node/storage/ledger/execute.ts';
+import { errorCode, execute } from '#node/storage/ledger/execute.ts';
 
 const POLL_MS = 5_000;
 const RETRY_MS_MIN = 60_000;
@@ -29,7 +33,7 @@ const FAILURES_MAX = 3;
 
 interface HandleDeps {
   readonly ledger: Pick<ServiceDeps['ledger'], 'identity' | 'readStream' | 'append'>;
-  readonly keys: Pick<ServiceDeps['keys'], 'testHsmKey'>;
+  readonly keys: Pick<ServiceDeps['keys'], 'testHsmKey' | 'copyToHsm'>;
   readonly models: Pick<ServiceDeps['models'], 'ownKeys'>;
 }
 
@@ -45,6 +49,7 @@ export interface FoundHandles {
 interface HsmKey {
   readonly keyId: string;
   readonly resident: HsmKeyUris;
+  readonly isCopyable: boolean;
 }
 
 export type HandleReconciler = ReturnType<typeof handleSearch>;
@@ -62,8 +67,21 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
     await execute(ledger, keyRecordDecider, keyStream(keyId), command, meta);
   }
 
-  async function reconcile({ keyId, resident }: HsmKey, gateway: string): Promise<Outcome> {
+  async function findOrCopy({ keyId, isCopyable }: HsmKey): Promise<HsmKeyTestResult> {
     const result = await keys.testHsmKey({ keyId });
+    if (result.kind !== 'lacking' || !isCopyable) return result;
+    try {
+      return { kind: 'proved', uri: (await keys.copyToHsm({ keyId })).uri };
+    } catch (error) {
+      // Also if the token is full or write-protected: it has just responded, and does lack the key.
+      if (errorCode(error) === null) throw error;
+      return result;
+    }
+  }
+
+  async function reconcile(key: HsmKey, gateway: string): Promise<Outcome> {
+    const { keyId, resident } = key;
+    const result = await findOrCopy(key);
     const [known, at] = [resident[gateway], nowMs()];
     if (result.kind === 'proved') {
       const { uri } = result;
@@ -104,7 +122,8 @@ export function handleSearch({ ledger, keys, models }: HandleDeps, nowMs: () => 
       const { node } = await ledger.identity();
       const all: HsmKey[] = [];
       for (const { facts } of models.ownKeys.all())
-        if (facts.resident) all.push({ keyId: facts.keyId, resident: facts.resident });
+        if (facts.resident)
+          all.push({ keyId: facts.keyId, resident: facts.resident, isCopyable: hasSealedCopy(facts) });
       const isOwn = ({ resident }: HsmKey): boolean => Object.hasOwn(resident, node);
       const checksOwn = which !== 'due' || (await needsFullCheck(all.findLast(isOwn), node));
       const found = { added: 0, lacking: 0, withdrawn: 0 };

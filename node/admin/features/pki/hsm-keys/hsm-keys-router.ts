@@ -1,14 +1,26 @@
 /** Procedures for private keys in HSMs. */
 import { z } from 'zod';
+import { HSM_OPENPGP_ALGORITHMS } from '#domain/pki/keys/key-storage-policy.ts';
 import { readAuthorities } from '#node/admin/features/pki/authorities/authorities-router.ts';
-import { change, forwardTo, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
 const choice = z.strictObject({
   authorities: z.boolean(),
   signing: z.boolean(),
   decryption: z.boolean(),
   dkim: z.boolean(),
+  openpgp: z.enum(HSM_OPENPGP_ALGORITHMS).nullable().optional(),
   reason,
+});
+
+/** Few enough for a slow token to finish within one request. */
+const keyIds = z.array(z.string().max(128)).min(1).max(100);
+const force = z.boolean().default(false);
+const irreversible = change({
+  access: 'authorities',
+  scope: 'gateway',
+  discloses: 'nothing',
+  dangerous: true,
 });
 
 export const hsmKeysRouter = router({
@@ -16,6 +28,21 @@ export const hsmKeysRouter = router({
   find: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' }).mutation(({ ctx }) =>
     ctx.services.residentKeys.find(),
   ),
+  plan: read({ access: 'authorities', scope: 'gateway', discloses: 'nothing', past: false })
+    .input(
+      z.strictObject({
+        step: z.enum(['import', 'erase']),
+        select: z.array(z.string().max(400)).min(1).max(100),
+        force,
+      }),
+    )
+    .query(({ ctx, input }) => ctx.services.residentKeys.plan(input)),
+  importKeys: irreversible
+    .input(z.strictObject({ keyIds, reason }))
+    .mutation(forwardTo((services) => services.residentKeys.importKeys)),
+  eraseCopies: irreversible
+    .input(z.strictObject({ keyIds, force, reason }))
+    .mutation(forwardTo((services) => services.residentKeys.eraseCopies)),
   choose: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
     .input(choice)
     .mutation(forwardTo((services) => services.residentKeys.choose)),

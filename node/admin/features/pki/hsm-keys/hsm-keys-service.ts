@@ -6,6 +6,7 @@ import { existsSync } from 'node:fs';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
 import type { KeyUsage } from '#domain/pki/keys/key-record.ts';
 import {
+  type HsmOpenPgpAlgorithm,
   KEY_RESIDENCE_STREAM,
   type KeyResidence,
   keyResidenceDecider,
@@ -23,21 +24,26 @@ import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { profileFor } from '#node/pki/ca/effective-profile.ts';
 import { readKeyStoragePolicy } from '#node/pki/ca/generate-key.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
+import { DECRYPTION_USES, SIGNING_USES } from '#node/pki/hsm/key-types.ts';
 import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm, ResidentUse } from '#node/pki/keys/port.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import { type FoundHandles, handleSearch } from './find-handles.ts';
+import { eraseCopies, importKeys, ownerName, planErasure, planImport, sealedCopies } from './import-keys.ts';
 
 export interface ResidentKeyRow {
   readonly keyId: string;
   /** An email address or a CA's ID. */
   readonly owner: string;
+  readonly technology: 'smime' | 'openpgp';
   readonly usage: KeyUsage;
   readonly status: 'active' | 'retired' | 'revoked';
   /** Names of the gateways whose HSM has the key. Empty if they were removed or now use other tokens. */
   readonly gateways: readonly string[];
   /** Number of distinct tokens that hold the key. With only one, losing that token loses the key. */
   readonly tokens: number;
+  /** The key was moved into the HSM, and its encrypted copy in the event log has not been erased. */
+  readonly sealedCopy: boolean;
 }
 
 export interface ResidentKeys {
@@ -50,17 +56,18 @@ export interface ResidentKeys {
   readonly use: ResidentUse | null;
 }
 
-/** The HSM operation that each key type needs. A key that the token can generate but not use would stop mail. */
-type Uses = Partial<Record<KeyAlgorithm['type'], HsmUse>>;
-const SIGNING_USES: Uses = { rsa: 'rsa-sign', ec: 'ecdsa-sign' };
-const DECRYPTION_USES: Uses = { rsa: 'rsa-decrypt', ec: 'ecdh' };
+/** The mechanisms for the primary key and the subkey. Without X25519, the subkey of a Curve25519 key is RSA. */
+function openPgpUses(algorithm: HsmOpenPgpAlgorithm | undefined): HsmUse[] {
+  if (algorithm === 'curve25519') return ['ed25519-sign', 'rsa-decrypt'];
+  return algorithm?.startsWith('rsa') ? ['rsa-sign', 'rsa-decrypt'] : ['ecdsa-sign', 'ecdh'];
+}
 
 export interface AlgorithmsInUse {
   readonly authorities: readonly KeyAlgorithm['type'][];
   readonly people: readonly KeyAlgorithm['type'][];
 }
 
-/** Describes the first mechanism that the token lacks for the chosen keys, or returns null. */
+/** Describes the first mechanism that the token lacks for the chosen keys, or returns null. A key that the token can generate but not use would stop mail. */
 export function missingCapability(
   missingMechanisms: HsmStatus['lacks'],
   storageChoice: KeyResidence,
@@ -74,6 +81,11 @@ export function missingCapability(
     { kind: 'signing', uses: people.map((type) => SIGNING_USES[type]), advice: changeKeyType },
     { kind: 'decryption', uses: people.map((type) => DECRYPTION_USES[type]), advice: changeKeyType },
     { kind: 'dkim', uses: [SIGNING_USES.rsa], advice: keepInLog },
+    {
+      kind: 'openpgp',
+      uses: openPgpUses(storageChoice.openpgp),
+      advice: 'Choose another algorithm for them.',
+    },
   ] as const;
   for (const { kind, uses, advice } of needs) {
     const missing =
@@ -96,10 +108,11 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
         ...item,
         gateway: names.get(item.gateway) ?? item.gateway,
       }));
+      const withCopy = new Set(sealedCopies(models).values());
       return {
         residence: await readKeyStoragePolicy(deps),
         hasHsm,
-        keys: [...models.ownKeys.all()].flatMap((key) => rowsOf(key, names)),
+        keys: [...models.ownKeys.all()].flatMap((key) => rowsOf(key, names, withCopy.has(key))),
         use: use && { ...use, asked: requests ?? [] },
       };
     },
@@ -110,25 +123,63 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
       await awaitReadModels(deps);
       return found;
     },
-    /** Existing keys are not moved. */
-    async choose(storageChoice: KeyResidence, by: Actor) {
-      const { authorities, signing, decryption, dkim } = storageChoice;
-      const wantsAny = authorities || signing || decryption || dkim;
+    /** What `importKeys` or `eraseCopies` would do with the selected keys. Changes nothing. */
+    async plan({ step, select, force }: { step: 'import' | 'erase'; select: string[]; force: boolean }) {
+      const { lacks } = await readyToken(deps);
+      if (step === 'import') return planImport(models, select, lacks);
+      return planErasure(deps, select, { force, gateways: await gatewaysOf(deps) });
+    },
+    async importKeys({ keyIds }: { keyIds: string[] }, by: Actor) {
+      await readyToken(deps);
+      return importKeys(deps, keyIds, by);
+    },
+    async eraseCopies({ keyIds, force }: { keyIds: string[]; force: boolean }, by: Actor) {
+      await readyToken(deps);
+      await awaitReadModels(deps);
+      return eraseCopies(deps, keyIds, { force, gateways: await gatewaysOf(deps) }, by);
+    },
+    /** Existing keys are not moved. If `openpgp` is omitted, that choice is unchanged. */
+    async choose(
+      request: Omit<KeyResidence, 'openpgp'> & { openpgp?: HsmOpenPgpAlgorithm | null | undefined },
+      by: Actor,
+    ) {
+      const {
+        authorities,
+        signing,
+        decryption,
+        dkim,
+        openpgp = (await readKeyStoragePolicy(deps)).openpgp,
+      } = request;
+      const storageChoice = { authorities, signing, decryption, dkim, ...(openpgp && { openpgp }) };
+      const wantsAny = Object.values(storageChoice).some(Boolean);
       if (wantsAny && !hasHsm && !existsSync(layout.clusterFile))
         throw new AdminRefusal('not-allowed', NO_HSM);
       const missing = wantsAny && hasHsm ? await findMissingCapability(deps, storageChoice) : null;
       if (missing !== null) throw new AdminRefusal('not-allowed', missing);
-      const command = { type: 'ChooseKeyResidence', authorities, signing, decryption, dkim } as const;
+      const command = { type: 'ChooseKeyResidence', ...storageChoice } as const;
       await perform(deps, keyResidenceDecider, KEY_RESIDENCE_STREAM, command, by);
     },
   };
 }
 
+function tokenStatus({ layout }: ServiceDeps): Promise<HsmStatus | null> {
+  const hsm = hsmConsole(layout);
+  return hsm
+    .status({})
+    .catch(() => null)
+    .finally(() => hsm.close());
+}
+
+async function readyToken(deps: ServiceDeps): Promise<HsmStatus> {
+  if (!deps.settings.hsm) throw new AdminRefusal('not-allowed', NO_HSM);
+  const status = await tokenStatus(deps);
+  if (status?.state === 'ready') return status;
+  throw new AdminRefusal('unavailable', 'The token is not ready. See `sealgate hsm status`.');
+}
+
 /** A token that does not respond is assumed to lack nothing. */
 async function findMissingCapability(deps: ServiceDeps, storageChoice: KeyResidence): Promise<string | null> {
-  const hsm = hsmConsole(deps.layout);
-  const status = await hsm.status({}).catch(() => null);
-  hsm.close();
+  const status = await tokenStatus(deps);
   if (!status || status.lacks.length === 0) return null;
   const ca = caSettingsOf(deps.settings);
   const people: KeyAlgorithm['type'][] = [];
@@ -142,12 +193,27 @@ async function findMissingCapability(deps: ServiceDeps, storageChoice: KeyReside
 }
 
 /** `names` maps the current cluster members to their names. */
-function rowsOf({ facts, status }: OwnKey, names: ReadonlyMap<string, string>): ResidentKeyRow[] {
-  const { keyId, owner, usage, resident } = facts;
-  if (!resident) return [];
-  const name = owner.kind === 'person' ? owner.address : owner.id;
+function rowsOf(
+  { facts, status }: OwnKey,
+  names: ReadonlyMap<string, string>,
+  sealedCopy: boolean,
+): ResidentKeyRow[] {
+  const { keyId, usage, resident } = facts;
+  // The record that succeeds a renewed OpenPGP key has all its parts.
+  if (!resident || (facts.technology === 'openpgp' && status === 'retired')) return [];
   const handles = Object.entries(resident).filter(([node]) => names.has(node));
   const gateways = handles.map(([node]) => names.get(node)!).sort();
   const tokens = new Set(handles.map(([, uri]) => uri)).size;
-  return [{ keyId, owner: name, usage, status, gateways, tokens }];
+  return [
+    {
+      keyId,
+      owner: ownerName(facts),
+      technology: facts.technology,
+      usage,
+      status,
+      gateways,
+      tokens,
+      sealedCopy,
+    },
+  ];
 }

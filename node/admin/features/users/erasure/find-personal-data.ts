@@ -198,6 +198,8 @@ async function findRetainedData(
   const hsmKeys = keys.privateKeys.filter(({ facts }) => facts.resident !== undefined);
   const hsmLocations = hsmKeys.flatMap(({ facts }) => {
     const uris = Object.values(facts.resident ?? {});
+    const parts = Object.values(facts.hsmParts ?? {}).map((id) => `pkcs11:id=${id};type=private`);
+    if (parts.length > 0) return parts;
     return uris.length > 0 ? uris : [facts.keyId];
   });
   addCounted('hsm-key', hsmKeys.length, [...new Set(hsmLocations)]);

@@ -160,7 +160,7 @@ describe('keys that another gateway has generated', () => {
     const identity = async () => ({ node: 'gateway-1', publicKey: new Uint8Array(32), clusterId: 'test' });
     const parts = {
       ledger: { ...gateway.ports.ledger, identity },
-      keys: { testHsmKey },
+      keys: { testHsmKey, copyToHsm: gateway.ports.keys.copyToHsm },
       models: { ownKeys },
     };
     const search = handleSearch(parts, () => nowMs);

@@ -144,7 +144,7 @@ describe('the hsm process', () => {
         two.command(['unlock'], `${two.made.pin}\n`),
         good(cli('--config', one.config)('hsm', 'check')),
       ]);
-      assert.equal(check.match(/ works /g)?.length, 9, check);
+      assert.equal(check.match(/ works /g)?.length, 10, check);
       assert.match(unlocked, /two \(serial number [0-9a-f]+\): ready/);
 
       const forKey = await second.wrappingKey({});

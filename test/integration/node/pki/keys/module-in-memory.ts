@@ -33,6 +33,12 @@ export function moduleInMemory(serial: string): Module {
       keys.set(id, createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' }));
       return { publicKey, uri };
     },
+    async importKey({ id, pkcs8 }) {
+      if (module.isAway) throw new HsmError('unavailable', 'no token');
+      keys.set(id, createPrivateKey({ key: Buffer.from(pkcs8), format: 'der', type: 'pkcs8' }));
+      return `pkcs11:serial=${serial};id=${id}`;
+    },
+    remove: async ({ uri }) => void keys.delete(idIn(uri)),
     async findKey({ id }) {
       if (module.isAway) throw new HsmError('unavailable', 'no token');
       return keys.has(id) ? `pkcs11:serial=${serial};id=${id}` : null;

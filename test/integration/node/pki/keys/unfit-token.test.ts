@@ -8,6 +8,7 @@ import pkcs11 from 'pkcs11js';
 import { KEY_STORE_STREAM, keyStoreDecider, missingForTokens } from '#domain/cluster/master-key-store.ts';
 import { missingSteps } from '#node/admin/cli/commands/master-key.ts';
 import { masterKeyService } from '#node/admin/features/pki/master-key/master-key-service.ts';
+import { checkToken } from '#node/pki/hsm/process/check-token.ts';
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';
 import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { hsmToken } from '#node/pki/hsm/process/token.ts';
@@ -80,6 +81,35 @@ describe("a token that ignores a key's protection attributes", () => {
   it('is not considered sound if it disappears during the test', async () => {
     faulty.be(IGNORES, `wrap ${pkcs11.CKR_DEVICE_REMOVED}`);
     await assert.rejects(tell(memoryLedger()), { code: 'unavailable' });
+  });
+});
+
+describe('a token that rejects an attribute of sealing keys', () => {
+  const rowsOf = async () => new Map((await checkToken(hsm)).map((row) => [row.use, row]));
+
+  it('holds the cluster key alone if that is CKA_WRAP_WITH_TRUSTED, and never gives it out', async () => {
+    faulty.be(`rejects ${pkcs11.CKA_WRAP_WITH_TRUSTED}`);
+    const state = await tell(memoryLedger());
+    assert.deepEqual(missingForTokens(state, [node]), []);
+    const other = { node: 'gateway-2', token: 'another', wrappingKey: 'AA', trusts: [node] };
+    assert.deepEqual(missingForTokens({ tokens: [...state.tokens, other] }, [node, other.node]), [
+      { node, missing: 'mechanism', mechanism: 'support for CKA_WRAP_WITH_TRUSTED' },
+    ]);
+    const rows = await rowsOf();
+    assert.deepEqual([rows.get('seal')?.problem, rows.get('guard')?.problem], [null, null]);
+    assert.equal(rows.get('move-sealing-key')?.problem, 'the token rejects CKA_WRAP_WITH_TRUSTED');
+  });
+
+  it('is otherwise reported with that attribute, and its guard as not tried', async () => {
+    faulty.be(`rejects ${pkcs11.CKA_UNWRAP}`);
+    const ledger = memoryLedger();
+    await tell(ledger);
+    const cluster = { view: async () => ({ members: [{ node, name: node, role: 'gateway' }] }) };
+    const status = await masterKeyService({ ledger, cluster } as never).status();
+    assert.match(missingSteps(status).join(), /its token lacks support for CKA_UNWRAP/);
+    const rows = await rowsOf();
+    assert.equal(rows.get('seal')?.problem, 'the token rejects CKA_UNWRAP');
+    assert.equal(rows.get('guard')?.notTried, true);
   });
 });
 

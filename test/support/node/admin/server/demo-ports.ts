@@ -285,6 +285,8 @@ const MAIL_SOURCE = [
   '',
 ].join('\r\n');
 
+const ANNAS_KEY = { keyId: 'k-anna', owner: 'anna@example.org', technology: 'smime', usage: 'sign' } as const;
+
 export function demoState(nowMs: () => number = Date.now): DemoState {
   const mail = (id: string, protection: MailboxMail['protection'], answerable: boolean): MailboxMail => ({
     id,
@@ -511,11 +513,19 @@ export function demoPorts(state: DemoState): AdminServices {
             ...{ keyId: 'k-people-2', owner: 'people-2', usage: 'authority', status: 'active' },
             gateways: ['gateway-1'],
             tokens: 1,
+            technology: 'smime',
+            sealedCopy: true,
           },
         ],
         use: null,
       }),
       find: async () => ({ added: 0, lacking: 0, withdrawn: 0 }),
+      plan: async () => [
+        { ...ANNAS_KEY, problem: null },
+        { ...ANNAS_KEY, keyId: 'k-anna-2', problem: 'the token lacks CKM_ECDSA' },
+      ],
+      importKeys: async () => [{ ...ANNAS_KEY, problem: null }],
+      eraseCopies: async () => [{ ...ANNAS_KEY, problem: null }],
       choose: async (_, by) => done('chooseResidence', by),
     },
     tokens: demoTokens(NOW, done),

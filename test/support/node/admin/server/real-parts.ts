@@ -11,6 +11,7 @@ import { usersService } from '#node/admin/features/users/users/users-service.ts'
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
+import type { HsmKeysDeps } from '#node/pki/keys/process/hsm-keys.ts';
 import { runKeys } from '#node/pki/keys/process/run-keys.ts';
 import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -33,12 +34,12 @@ export interface RealParts {
 }
 
 /** With the mail domain example.org. */
-export async function realParts(): Promise<RealParts> {
+export async function realParts(hsm: HsmKeysDeps['hsm'] = null): Promise<RealParts> {
   const running = await runningLedger();
   const { layout } = running;
   const ledger = running.client();
   const log = pino({ level: 'silent' });
-  const keysProcess = await runKeys(layout, ledger, log);
+  const keysProcess = await runKeys(layout, ledger, log, undefined, hsm);
   const keys = keysClient(layout);
   const models = new ReadModels();
   const feed = await feedModels(ledger, models);

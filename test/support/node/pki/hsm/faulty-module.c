@@ -14,6 +14,9 @@
  *   protected   no read/write sessions can be opened
  *   vague       an unusable key returns CKR_HOST_MEMORY, as in NSS
  *   ignores N   secret keys are created without attribute N, as NSS does with CKA_WRAP_WITH_TRUSTED
+ *   rejects N   a template for a new secret key is rejected if it has attribute N
+ *   wrapped     private keys cannot be created from plaintext, as in FIPS mode
+ *   mute        private keys are imported without permission to decrypt
  *   stored      secret keys cannot be created as session objects
  *   wrap N      C_WrapKey returns error N
  */
@@ -126,9 +129,22 @@ static CK_RV GenerateKey(CK_SESSION_HANDLE session, CK_MECHANISM_PTR mechanism, 
   CK_ULONG size = 0;
   for (CK_ATTRIBUTE_PTR one = template; one < template + count; one++) {
     if (one->type == CKA_TOKEN && !*(CK_BBOOL *)one->pValue && fault("stored", 0)) return CKR_ATTRIBUTE_VALUE_INVALID;
+    if (one->type != CKA_CLASS && fault("rejects", one->type)) return CKR_ATTRIBUTE_TYPE_INVALID;
     if (one->type == CKA_CLASS || !fault("ignores", one->type)) kept[size++] = *one;
   }
   return real->C_GenerateKey(session, mechanism, kept, size, key);
+}
+
+static CK_RV CreateObject(CK_SESSION_HANDLE session, CK_ATTRIBUTE_PTR template, CK_ULONG count, CK_OBJECT_HANDLE_PTR key) {
+  for (CK_ATTRIBUTE_PTR one = template; one < template + count; one++) {
+    if (one->type == CKA_CLASS && *(CK_ULONG *)one->pValue == CKO_PRIVATE_KEY && fault("wrapped", 0)) return CKR_TEMPLATE_INCONSISTENT;
+    if (one->type == CKA_DECRYPT && fault("mute", 0)) *(CK_BBOOL *)one->pValue = CK_FALSE;
+  }
+  return real->C_CreateObject(session, template, count, key);
+}
+
+static CK_RV DeriveKey(CK_SESSION_HANDLE session, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE base, CK_ATTRIBUTE_PTR template, CK_ULONG count, CK_OBJECT_HANDLE_PTR key) {
+  return gone() ? CKR_DEVICE_REMOVED : real->C_DeriveKey(session, mechanism, base, template, count, key);
 }
 
 static CK_RV WrapKey(CK_SESSION_HANDLE session, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE by, CK_OBJECT_HANDLE key, CK_BYTE_PTR out, CK_ULONG_PTR outSize) {
@@ -156,6 +172,8 @@ CK_RV C_GetFunctionList(CK_FUNCTION_LIST_PTR_PTR list) {
   ours.C_GetMechanismInfo = GetMechanismInfo;
   ours.C_DecryptInit = DecryptInit;
   ours.C_GenerateKey = GenerateKey;
+  ours.C_CreateObject = CreateObject;
+  ours.C_DeriveKey = DeriveKey;
   ours.C_WrapKey = WrapKey;
   *list = &ours;
   return CKR_OK;

@@ -17,6 +17,7 @@ const token = { label: 'a', serial: '1', manufacturer: 'SoftHSM project', model:
 const hsm: OwnTokenPorts['hsm'] = {
   status: async () => ({ state: 'ready', token, lacks: [], sessions: { inUse: 0, max: 1 } }),
   wrappingKey: async () => Buffer.from('the same'),
+  sealingLimit: async () => null,
   ignoredGuard: async () => null,
   isTrusted: async () => false,
 };

@@ -92,10 +92,13 @@ key/k1:
   - KeyErased: {}
 key/k2:
   - KeyImported: { <<: *key, keyId: k2, origin: pkcs12, secret: { ciphertext: SECRET } }
+  - KeyMovedToHsm: { gateway: gw3, uri: uri }
+  - KeySecretErased: {}
 company-key:
   - CompanyKeyChosen: { keyId: k2 }
 key-residence:
   - KeyResidenceChosen: { authorities: true, signing: false, decryption: false, dkim: false }
+  - KeyResidenceChosen: { authorities: true, signing: false, decryption: false, dkim: false, openpgp: rsa3072 }
 openpgp/f1:
   - PartnerKeyImported:
       &openpgp {

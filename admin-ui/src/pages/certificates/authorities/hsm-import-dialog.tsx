@@ -1,0 +1,94 @@
+/** Moves existing keys into the HSM, or erases their sealed copies. Previews the selection first. */
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { invalidate } from '../../../api/query-client.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
+import { SelectField, TextField } from '../../../components/fields.tsx';
+import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { BodyText, Problems } from '../../../components/text.tsx';
+import { toast } from '../../../components/toast.tsx';
+
+const GROUPS = ['authorities', 'signing', 'decryption', 'dkim', 'openpgp', 'imported', 'all', 'one'];
+const BATCH_KEYS = 10;
+const PROBLEMS_SHOWN = 10;
+
+type Step = 'import' | 'erase';
+type Rows = Awaited<ReturnType<typeof api.residentKeys.plan.query>>;
+
+const problemsOf = (rows: Rows): string[] =>
+  rows.flatMap(({ keyId, owner, problem }) =>
+    problem === null ? [] : `${owner} (${keyId.slice(0, 8)}): ${problem}`,
+  );
+
+/** `isHidden` hides only the button, so that an open dialog can finish. */
+export function HsmImportButton({ step, isHidden = false }: { step: Step; isHidden?: boolean }) {
+  const { t } = useTranslation();
+  const [opened, setOpened] = useState(false);
+  return (
+    <>
+      {!isHidden && (
+        <SecondaryButton onClick={() => setOpened(true)}>{t(`residentKeys.${step}.title`)}</SecondaryButton>
+      )}
+      {opened && <ImportDialog step={step} onClose={() => setOpened(false)} />}
+    </>
+  );
+}
+
+function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
+  const { t } = useTranslation();
+  const [group, setGroup] = useState('authorities');
+  const [name, setName] = useState('');
+  const [failures, setFailures] = useState<string[]>([]);
+  const term = group === 'one' ? name.trim() : group;
+  const plan = useQuery({
+    queryKey: ['resident-keys', step, term],
+    queryFn: () => api.residentKeys.plan.query({ step, select: [term] }),
+    enabled: term !== '',
+    retry: false,
+  });
+  const rows = plan.data ?? [];
+  const ready = rows.filter(({ problem }) => problem === null).map(({ keyId }) => keyId);
+
+  const run = async (reason: string): Promise<void> => {
+    const { mutate } = step === 'import' ? api.residentKeys.importKeys : api.residentKeys.eraseCopies;
+    const failed: string[] = [];
+    try {
+      for (let start = 0; start < ready.length; start += BATCH_KEYS)
+        failed.push(...problemsOf(await mutate({ keyIds: ready.slice(start, start + BATCH_KEYS), reason })));
+    } finally {
+      await invalidate(['resident-keys']);
+    }
+    const done = t(`residentKeys.${step}.done`, { done: ready.length - failed.length, of: rows.length });
+    if (failed.length > 0) return setFailures([done, ...failed.slice(0, PROBLEMS_SHOWN)]);
+    toast(done);
+    onClose();
+  };
+  return (
+    <ReasonDialog
+      {...dialogTexts(t, `residentKeys.${step}`)}
+      dangerous
+      staysOpen
+      blocked={ready.length === 0}
+      onClose={onClose}
+      onConfirm={run}
+    >
+      <SelectField
+        label={t('residentKeys.which')}
+        data={GROUPS.map((value) => ({ value, label: t(`residentKeys.${value}`) }))}
+        value={group}
+        onChange={setGroup}
+      />
+      {group === 'one' && <TextField label={t('residentKeys.name')} value={name} onChange={setName} />}
+      {plan.data && (
+        <BodyText>
+          {t('residentKeys.ready', { ready: ready.length, skipped: rows.length - ready.length })}
+        </BodyText>
+      )}
+      <Problems problems={[...new Set([...failures, ...problemsOf(rows).slice(0, PROBLEMS_SHOWN)])]} />
+      <ErrorNotice error={plan.error} />
+    </ReasonDialog>
+  );
+}

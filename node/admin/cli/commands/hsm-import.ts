@@ -1,0 +1,116 @@
+/** `sealgate hsm import` and `erase-copies`: move existing private keys into the token, then erase their sealed copies. */
+import { HSM_KEY_KINDS } from '#domain/pki/keys/key-storage-policy.ts';
+import type { Output } from '#node/admin/client/api.ts';
+import { type CommandContext, command, dryRunOptions, flag, need, variadicArg } from '../core/command.ts';
+import { plural, table } from '../core/output.ts';
+import { confirm } from '../core/prompt.ts';
+
+type Row = Output<'residentKeys.plan'>[number];
+
+const BATCH_KEYS = 10;
+const SELECTION = `KEYS is a kind (${HSM_KEY_KINDS.join(', ')}), imported, all, an address, the ID of a CA or the ID of a key. Exits with 1 if a key is skipped.`;
+
+interface Step {
+  readonly planned: string;
+  readonly done: string;
+  readonly nothing: string;
+  /** Shown before the confirmation, and by a dry run. */
+  readonly warning: readonly string[];
+  readonly afterwards: readonly string[];
+}
+
+const IMPORT: Step = {
+  planned: 'can be imported',
+  done: 'imported and tested',
+  nothing: 'None of these keys is outside the HSM.',
+  warning: [
+    'Once a key is in the token, it cannot be exported or moved back, and mail that needs it waits while the HSM is unavailable.',
+  ],
+  afterwards: [
+    'The event log and backups still contain a sealed copy of each key. Every other gateway with a token imports the key from it.',
+    'When `sealgate hsm keys` lists those gateways and you have backed up the token, run: sealgate hsm erase-copies',
+  ],
+};
+
+const ERASE: Step = {
+  planned: 'copy can be erased',
+  done: 'copy erased',
+  nothing: 'None of these keys is in an HSM and has a sealed copy.',
+  warning: ['Afterwards, a key is lost if every token that has it is lost. Back up the token first.'],
+  afterwards: [
+    'Earlier backups, disk images and the etcd history still contain these keys, as do the files that they were imported from.',
+  ],
+};
+
+async function runStep(
+  { print }: CommandContext,
+  step: Step,
+  plan: readonly Row[],
+  { dryRun, reason }: { dryRun: boolean; reason: string },
+  apply: (keyIds: string[]) => Promise<readonly Row[]>,
+): Promise<boolean> {
+  const ready = plan.filter(({ problem }) => problem === null).map(({ keyId }) => keyId);
+  const report = (rows: readonly Row[], success: string, notes: readonly string[]): boolean => {
+    const count = rows.filter(({ problem }) => problem === null).length;
+    print(
+      rows,
+      rows.length === 0
+        ? step.nothing
+        : [
+            table(rows, {
+              key: (r) => r.keyId,
+              owner: (r) => r.owner,
+              usage: (r) => (r.technology === 'openpgp' ? `${r.usage} (OpenPGP)` : r.usage),
+              result: (r) => (r.problem === null ? success : `! ${r.problem}`),
+            }),
+            `${success}: ${count} of ${plural(rows.length, 'key')}`,
+          ],
+      count > 0 && notes,
+    );
+    return count === rows.length;
+  };
+  if (dryRun) return report(plan, step.planned, step.warning);
+  need(reason, 'reason');
+  if (ready.length === 0) return report(plan, step.done, []);
+  if (process.stdin.isTTY) process.stderr.write(`${step.warning.join('\n')}\n`);
+  if (!(await confirm(`Continue with ${plural(ready.length, 'key')}?`))) return false;
+  const results: Row[] = [];
+  for (let start = 0; start < ready.length; start += BATCH_KEYS) {
+    const rows = await apply(ready.slice(start, start + BATCH_KEYS)).catch((error: Error) => {
+      process.stderr.write(
+        'Some keys may have been processed. Repeat the command to continue with the others.\n',
+      );
+      throw error;
+    });
+    results.push(...rows);
+  }
+  return report([...results, ...plan.filter(({ problem }) => problem !== null)], step.done, step.afterwards);
+}
+
+export const importCommand = command({
+  summary: "Move existing private keys into this gateway's token",
+  details: SELECTION,
+  args: { select: variadicArg('KEYS') },
+  options: dryRunOptions,
+  async run(context, { select, ...options }) {
+    const { api } = context;
+    const plan = await api.residentKeys.plan.query({ step: 'import', select });
+    return runStep(context, IMPORT, plan, options, (keyIds) =>
+      api.residentKeys.importKeys.mutate({ keyIds, reason: options.reason }),
+    );
+  },
+});
+
+export const eraseCopiesCommand = command({
+  summary: 'Erase the sealed copies of keys that were moved into the HSM',
+  details: SELECTION,
+  args: { select: variadicArg('KEYS') },
+  options: { force: flag("Erase a copy even if another gateway's token lacks the key"), ...dryRunOptions },
+  async run(context, { select, force, ...options }) {
+    const { api } = context;
+    const plan = await api.residentKeys.plan.query({ step: 'erase', select, force });
+    return runStep(context, ERASE, plan, options, (keyIds) =>
+      api.residentKeys.eraseCopies.mutate({ keyIds, force, reason: options.reason }),
+    );
+  },
+});

@@ -1,0 +1,286 @@
+/**
+ * Moves existing private keys into this gateway's token, and later erases their sealed copies.
+ *
+ * These are two steps, because the sealed copy is what fills the other gateways' tokens (find-handles.ts) and a
+ * replacement token. The event log is immutable, so a copy is erased by deleting the data key that seals it. A user's
+ * generated keys may share a data key, and are then erased together or not at all.
+ */
+import { createPublicKey, type KeyObject } from 'node:crypto';
+import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
+import {
+  hasSealedCopy,
+  isImported,
+  type KeyFacts,
+  type KeyUsage,
+  keyRecordDecider,
+  keyStream,
+} from '#domain/pki/keys/key-record.ts';
+import { HSM_KEY_KINDS, kindOfKey } from '#domain/pki/keys/key-storage-policy.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { GatewayName } from '#node/admin/server/api/other-gateways.ts';
+import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { DECRYPTION_USES, hsmKeyType, SIGNING_USES } from '#node/pki/hsm/key-types.ts';
+import type { HsmStatus } from '#node/pki/hsm/port.ts';
+import { errorCode, loadState, metaForStep } from '#node/storage/ledger/execute.ts';
+import type { OwnKey } from '#projections/own-keys.ts';
+
+export interface HsmImportRow {
+  readonly keyId: string;
+  /** An email address or a CA's ID. */
+  readonly owner: string;
+  readonly technology: 'smime' | 'openpgp';
+  readonly usage: KeyUsage;
+  /** Why the key is skipped or has failed. Null if it can be processed, or has been. */
+  readonly problem: string | null;
+}
+
+type Models = Pick<ServiceDeps['models'], 'ownKeys'>;
+
+const GROUPS: readonly string[] = [...HSM_KEY_KINDS, 'imported', 'all'];
+
+export const ownerName = ({ owner }: KeyFacts): string =>
+  owner.kind === 'person' ? owner.address : owner.id;
+
+function rowOf({ facts }: OwnKey, problem: string | null): HsmImportRow {
+  const { keyId, technology, usage } = facts;
+  return { keyId, owner: ownerName(facts), technology, usage, problem };
+}
+
+const isNamed = (facts: KeyFacts, term: string): boolean =>
+  [facts.keyId, ownerName(facts), facts.fingerprint && `openpgp/${facts.fingerprint}`].includes(term);
+
+function isInGroup(facts: KeyFacts, term: string): boolean {
+  if (term === 'imported') return isImported(facts);
+  return term === 'all' || term === (facts.technology === 'openpgp' ? 'openpgp' : kindOfKey(facts));
+}
+
+/** A key with several addresses has a record for each, and they share this. */
+const identityOf = ({ facts }: OwnKey): string => facts.fingerprint ?? facts.publicKey;
+
+/** Each term is a kind of key, `imported`, `all`, an owner or a key's ID. Returns all the records of the matching keys. */
+function select({ ownKeys }: Models, typed: readonly string[]): OwnKey[] {
+  const terms = typed.map((term) => term.toLowerCase());
+  const all = [...ownKeys.all()];
+  const unknown = terms.find(
+    (term) => !GROUPS.includes(term) && !all.some(({ facts }) => isNamed(facts, term)),
+  );
+  if (unknown !== undefined)
+    throw new AdminRefusal(
+      'unknown',
+      `${unknown} is not a key or an owner of keys, nor one of ${GROUPS.join(', ')}.`,
+    );
+  const matching = all.filter(({ facts }) =>
+    terms.some((term) => isNamed(facts, term) || isInGroup(facts, term)),
+  );
+  const identities = new Set(matching.map(identityOf));
+  return all.filter((key) => identities.has(identityOf(key)));
+}
+
+/** The successor of such a record has all its secrets. */
+const isSuperseded = ({ facts, status }: OwnKey): boolean =>
+  facts.technology === 'openpgp' && status === 'retired';
+
+/** The selected keys that are not in an HSM yet. The root key is moved only if it is named. */
+export async function planImport(
+  models: Models,
+  terms: readonly string[],
+  lacks: HsmStatus['lacks'],
+): Promise<HsmImportRow[]> {
+  const rows: HsmImportRow[] = [];
+  for (const key of select(models, terms)) {
+    const { facts } = key;
+    if (facts.resident || isSuperseded(key)) continue;
+    const isRoot = facts.owner.kind === 'authority' && facts.owner.id === ROOT_AUTHORITY_ID;
+    const isSpared = isRoot && !terms.some((term) => isNamed(facts, term.toLowerCase()));
+    const problem = isSpared
+      ? `the root key is better kept offline; to import it, select ${ROOT_AUTHORITY_ID} by name`
+      : await unsuitability(facts, lacks);
+    rows.push(rowOf(key, problem));
+  }
+  return rows;
+}
+
+async function unsuitability(facts: KeyFacts, lacks: HsmStatus['lacks']): Promise<string | null> {
+  const decrypts = facts.usage === 'encrypt' || facts.usage === 'both';
+  for (const publicKey of await publicKeysOf(facts)) {
+    const type = publicKey && hsmKeyType(publicKey);
+    if (!type) return 'this type of key cannot be stored in a token';
+    const missing = lacks.find(
+      ({ use }) => use === SIGNING_USES[type] || (decrypts && use === DECRYPTION_USES[type]),
+    );
+    if (missing) return `the token lacks ${missing.mechanism}`;
+  }
+  return null;
+}
+
+async function publicKeysOf({ technology, publicKey }: KeyFacts): Promise<(KeyObject | null)[]> {
+  const key = Buffer.from(fromBase64Url(publicKey));
+  if (technology === 'smime') return [createPublicKey({ key, format: 'der', type: 'spki' })];
+  return (await import('#node/formats/crypto/openpgp/public-key-object.ts')).publicKeyObjectsIn(key);
+}
+
+function keyWith({ ownKeys }: Models, keyId: string): OwnKey {
+  const key = ownKeys.get(keyId);
+  if (!key) throw new AdminRefusal('unknown', `There is no key ${keyId}.`);
+  return key;
+}
+
+/** A key is recorded as moved only after it has signed, and decrypted if that is its job, in the token. */
+export async function importKeys(
+  deps: ServiceDeps,
+  keyIds: readonly string[],
+  by: Actor,
+): Promise<HsmImportRow[]> {
+  const rows: HsmImportRow[] = [];
+  for (const key of keyIds.map((keyId) => keyWith(deps.models, keyId)))
+    rows.push(rowOf(key, key.facts.resident ? null : await importKey(deps, key, by)));
+  return rows;
+}
+
+async function importKey(deps: ServiceDeps, key: OwnKey, by: Actor): Promise<string | null> {
+  const { keyId } = key.facts;
+  if (isSuperseded(key)) return 'the key has just been renewed: repeat the import';
+  const copy = await deps.keys.copyToHsm({ keyId }).catch((error: Error) => error);
+  if (copy instanceof Error) {
+    if (errorCode(copy) === 'no-such-key') return 'the private key is offline or has been erased';
+    if (errorCode(copy) === 'unavailable')
+      throw new AdminRefusal('unavailable', `The import has stopped: ${copy.message}.`);
+    return errorCode(copy) === 'wrong-key-type' ? copy.message : throwRefusal(copy);
+  }
+  await perform(
+    deps,
+    keyRecordDecider,
+    keyStream(keyId),
+    { type: 'MoveKeyToHsm', ...copy },
+    metaForStep(by, keyId),
+  );
+  await deps.keys.testHsmKey({ keyId }).catch(() => {}); // Evicts the software key from memory.
+  return null;
+}
+
+/** The records whose sealed secret is that of a key in an HSM, each with the record that the HSM serves. */
+export function sealedCopies({ ownKeys }: Models): Map<OwnKey, OwnKey> {
+  const copies = new Map<OwnKey, OwnKey>();
+  for (const key of ownKeys.all()) {
+    if (!hasSealedCopy(key.facts)) continue;
+    const current = isSuperseded(key)
+      ? ownKeys
+          .allOfFingerprint(key.facts.fingerprint ?? '')
+          .findLast(({ facts }) => ownerName(facts) === ownerName(key.facts))
+      : key;
+    if (current?.facts.resident) copies.set(key, current);
+  }
+  return copies;
+}
+
+interface DataKey {
+  readonly subject: string;
+  /** All the records that it seals. */
+  readonly sealed: readonly OwnKey[];
+  /** The HSM keys that replace them. */
+  readonly inHsm: readonly OwnKey[];
+  readonly problem: string | null;
+}
+
+export interface ErasureRequest {
+  /** Erase even if some gateway's token lacks the key. */
+  readonly force: boolean;
+  readonly gateways: readonly GatewayName[];
+}
+
+async function dataKeysOf(
+  deps: ServiceDeps,
+  selected: readonly OwnKey[],
+  { force, gateways }: ErasureRequest,
+): Promise<DataKey[]> {
+  const { node: self } = await deps.ledger.identity();
+  const { tokens } = await loadState(deps.ledger, keyStoreDecider, KEY_STORE_STREAM);
+  const required = gateways.filter(
+    ({ node }) => node === self || (!force && tokens.some((token) => token.node === node)),
+  );
+  const copies = sealedCopies(deps.models);
+  const chosen = new Set(selected);
+  const subjects = new Set(
+    [...copies]
+      .filter((pair) => pair.some((key) => chosen.has(key)))
+      .map(([key]) => key.facts.secret!.subject),
+  );
+  const withSecret = [...deps.models.ownKeys.all()].filter(({ facts }) => hasSealedCopy(facts));
+  const bySubject = Map.groupBy(withSecret, ({ facts }) => facts.secret!.subject);
+  const inSoftware = Map.groupBy(
+    withSecret.filter((key) => !copies.has(key)),
+    identityOf,
+  );
+  return [...subjects].map((subject) => {
+    const sealed = bySubject.get(subject) ?? [];
+    const inHsm = [...new Set(sealed.flatMap((key) => copies.get(key) ?? []))];
+    const staying = sealed.flatMap((key) => inSoftware.get(identityOf(key)) ?? [])[0];
+    const lacking = required.find(({ node }) => inHsm.some(({ facts }) => !facts.resident?.[node]));
+    const problem = staying
+      ? `it can be erased only together with key ${staying.facts.keyId}, which is not in an HSM`
+      : lacking &&
+        `the token of ${lacking.name || 'this gateway'} lacks it, or a key that shares its data key`;
+    return { subject, sealed, inHsm, problem: problem ?? null };
+  });
+}
+
+/** Includes unselected keys that share a data key with a selected one. */
+export async function planErasure(
+  deps: ServiceDeps,
+  terms: readonly string[],
+  request: ErasureRequest,
+): Promise<HsmImportRow[]> {
+  const dataKeys = await dataKeysOf(deps, select(deps.models, terms), request);
+  return rowsOfKeys(dataKeys);
+}
+
+export async function eraseCopies(
+  deps: ServiceDeps,
+  keyIds: readonly string[],
+  request: ErasureRequest,
+  by: Actor,
+): Promise<HsmImportRow[]> {
+  const selected = keyIds.map((keyId) => keyWith(deps.models, keyId));
+  const results: DataKey[] = [];
+  for (const dataKey of await dataKeysOf(deps, selected, request))
+    results.push({ ...dataKey, problem: dataKey.problem ?? (await erase(deps, dataKey, by)) });
+  const rows = new Map(rowsOfKeys(results).map((row) => [row.keyId, row]));
+  return selected.map(
+    (key) => rows.get(key.facts.keyId) ?? rowOf(key, key.facts.resident ? null : 'it is not in an HSM'),
+  );
+}
+
+/** One row for each key. A renewed OpenPGP key can have copies under several data keys. */
+function rowsOfKeys(dataKeys: readonly DataKey[]): HsmImportRow[] {
+  const problems = new Map<OwnKey, string | null>();
+  for (const { inHsm, problem } of dataKeys)
+    for (const key of inHsm) problems.set(key, problems.get(key) ?? problem);
+  return [...problems].map(([key, problem]) => rowOf(key, problem));
+}
+
+async function erase(
+  deps: ServiceDeps,
+  { subject, sealed, inHsm }: DataKey,
+  by: Actor,
+): Promise<string | null> {
+  for (const { facts } of inHsm) {
+    const { kind } = await deps.keys.testHsmKey({ keyId: facts.keyId }).catch((error: Error) => {
+      throw new AdminRefusal('unavailable', `The erasure has stopped: ${error.message}.`);
+    });
+    if (kind !== 'proved') return `key ${facts.keyId} does not work in this gateway's token`;
+  }
+  const keyIds = sealed.map(({ facts }) => facts.keyId);
+  // Erase first, so that the log never reports an erasure that was interrupted.
+  await deps.keys.eraseDataKey({ subject, keyIds }).catch(throwRefusal);
+  for (const keyId of keyIds)
+    await perform(
+      deps,
+      keyRecordDecider,
+      keyStream(keyId),
+      { type: 'RecordSecretErasure' },
+      metaForStep(by, keyId),
+    );
+  return null;
+}

@@ -1,0 +1,166 @@
+/**
+ * Imports an existing private key into the token.
+ *
+ * Tokens in FIPS mode, and many others, reject a private key in plaintext (C_CreateObject). It is then wrapped here with
+ * a one-time AES key, which is in turn wrapped for the token's wrapping key.
+ */
+import { createCipheriv, createPrivateKey, type KeyObject, publicEncrypt, randomBytes } from 'node:crypto';
+import pkcs11, { type Mechanism, type Template } from 'pkcs11js';
+import { hsmKeyType } from '#node/pki/hsm/key-types.ts';
+import { keyUri } from '#node/pki/hsm/key-uri.ts';
+import { HsmError } from '#node/pki/hsm/port.ts';
+import {
+  CKK_EC_EDWARDS,
+  CKK_EC_MONTGOMERY,
+  CKM_AES_KEY_WRAP_KWP,
+  CKM_AES_KEY_WRAP_PAD,
+  CKR_ACTION_PROHIBITED,
+} from './constants.ts';
+import { findKey, isCurveError, KEY_USES, privateKeyAttributes } from './key-pairs.ts';
+import { supportsMechanism } from './mechanisms.ts';
+import { CURVES, ED25519_PARAMETERS, publicKeyFrom, X25519_PARAMETERS } from './public-key.ts';
+import { unwrapSecretKey, wrappingKey } from './sealing-keys.ts';
+import { firstThatWorks, pkcs11ErrorCode, type TokenSession } from './token-session.ts';
+
+/** One way to describe the key to a module. */
+interface KeyForm {
+  /** Its type and permitted operations. */
+  readonly kind: Template;
+  readonly numbers: Template;
+}
+
+const REJECTIONS: readonly number[] = [
+  CKR_ACTION_PROHIBITED,
+  pkcs11.CKR_FUNCTION_NOT_SUPPORTED,
+  pkcs11.CKR_FUNCTION_FAILED,
+  pkcs11.CKR_TEMPLATE_INCOMPLETE,
+  pkcs11.CKR_KEY_SIZE_RANGE,
+  pkcs11.CKR_MECHANISM_PARAM_INVALID,
+  pkcs11.CKR_WRAPPED_KEY_INVALID,
+  pkcs11.CKR_WRAPPED_KEY_LEN_RANGE,
+];
+
+/** Includes vendor-defined errors, with which some modules report their import policy. */
+function isRejection(error: unknown): boolean {
+  const rv = pkcs11ErrorCode(error);
+  return rv !== null && (isCurveError(error) || REJECTIONS.includes(rv) || rv >>> 31 === 1);
+}
+
+export function importKey(session: TokenSession, request: { id: string; pkcs8: Uint8Array }): string {
+  const pkcs8 = Buffer.from(request.pkcs8.buffer, request.pkcs8.byteOffset, request.pkcs8.length);
+  try {
+    if (findKey(session, request) === null) create(session, Buffer.from(request.id), pkcs8);
+  } finally {
+    pkcs8.fill(0);
+  }
+  const { label: token, serial } = session.token;
+  return keyUri({ token, serial, id: Buffer.from(request.id) });
+}
+
+function create(session: TokenSession, id: Buffer, pkcs8: Buffer): void {
+  const forms = formsOf(privateKeyFrom(pkcs8));
+  const common = privateKeyAttributes(id);
+  const inPlaintext = ({ kind, numbers }: KeyForm): void =>
+    void session.p11.C_CreateObject(session.handle, [...common, ...kind, ...numbers]);
+  const wrapped = ({ kind }: KeyForm): void => unwrapPrivateKey(session, pkcs8, [...common, ...kind]);
+  const errors: string[] = [];
+  for (const attempt of [inPlaintext, wrapped]) {
+    try {
+      firstThatWorks(forms, isRejection, attempt);
+      return;
+    } catch (error) {
+      if (!isRejection(error) && !(error instanceof HsmError)) throw error;
+      errors.push((error as Error).message);
+    }
+  }
+  throw new HsmError(
+    'not-supported',
+    `the token rejects this key both in plaintext (${errors[0]}) and wrapped (${errors[1]})`,
+  );
+}
+
+function privateKeyFrom(pkcs8: Buffer): KeyObject {
+  try {
+    return createPrivateKey({ key: pkcs8, format: 'der', type: 'pkcs8' });
+  } catch {
+    throw new HsmError('malformed', 'not a private key');
+  }
+}
+
+const RSA_NUMBERS = {
+  n: pkcs11.CKA_MODULUS,
+  e: pkcs11.CKA_PUBLIC_EXPONENT,
+  d: pkcs11.CKA_PRIVATE_EXPONENT,
+  p: pkcs11.CKA_PRIME_1,
+  q: pkcs11.CKA_PRIME_2,
+  dp: pkcs11.CKA_EXPONENT_1,
+  dq: pkcs11.CKA_EXPONENT_2,
+  qi: pkcs11.CKA_COEFFICIENT,
+};
+
+function formsOf(key: KeyObject): KeyForm[] {
+  const number = (name: string): Buffer =>
+    Buffer.from(key.export({ format: 'jwk' })[name as 'd'] ?? '', 'base64url');
+  const kindOf = (value: number, uses: Template): Template => [{ type: pkcs11.CKA_KEY_TYPE, value }, ...uses];
+  const onCurve = (keyType: number, uses: Template, names: readonly Buffer[]): KeyForm[] =>
+    names.map((value) => ({
+      kind: kindOf(keyType, uses),
+      numbers: [
+        { type: pkcs11.CKA_EC_PARAMS, value },
+        { type: pkcs11.CKA_VALUE, value: number('d') },
+      ],
+    }));
+  switch (hsmKeyType(key)) {
+    case 'rsa': {
+      const numbers = Object.entries(RSA_NUMBERS).map(([name, type]) => ({ type, value: number(name) }));
+      return [{ kind: kindOf(pkcs11.CKK_RSA, KEY_USES.rsa), numbers }];
+    }
+    case 'ec': {
+      const curve = CURVES[key.export({ format: 'jwk' }).crv as keyof typeof CURVES];
+      return onCurve(pkcs11.CKK_EC, KEY_USES.ec, [curve.parameters]);
+    }
+    case 'ed25519':
+      return onCurve(CKK_EC_EDWARDS, KEY_USES.ed25519, ED25519_PARAMETERS);
+    case 'x25519':
+      return [CKK_EC_MONTGOMERY, CKK_EC_EDWARDS].flatMap((keyType) =>
+        onCurve(keyType, KEY_USES.x25519, X25519_PARAMETERS),
+      );
+    case null:
+      throw new HsmError('not-supported', 'this type of key cannot be stored in a token');
+  }
+}
+
+const KWP_IV = Buffer.from('a65959a6', 'hex'); // RFC 5649 §3
+const AES_KEY_BYTES = 32;
+const AES_BLOCK_BYTES = 16;
+
+function unwrapPrivateKey(session: TokenSession, pkcs8: Buffer, template: Template): void {
+  const { p11, handle } = session;
+  const cbcIv = randomBytes(AES_BLOCK_BYTES);
+  const methods: { mechanism: Mechanism; cipher: string; iv: Buffer }[] = [
+    { mechanism: { mechanism: CKM_AES_KEY_WRAP_KWP }, cipher: 'id-aes256-wrap-pad', iv: KWP_IV },
+    // Most modules implement RFC 5649 under this older name.
+    { mechanism: { mechanism: CKM_AES_KEY_WRAP_PAD }, cipher: 'id-aes256-wrap-pad', iv: KWP_IV },
+    { mechanism: { mechanism: pkcs11.CKM_AES_CBC_PAD, parameter: cbcIv }, cipher: 'aes-256-cbc', iv: cbcIv },
+  ].filter(({ mechanism }) => supportsMechanism(session, { ...mechanism, flag: pkcs11.CKF_UNWRAP }));
+  if (methods.length === 0) throw new HsmError('not-supported', 'it has no AES unwrapping mechanism');
+  const secret = randomBytes(AES_KEY_BYTES);
+  const forToken = publicEncrypt({ key: publicKeyFrom(wrappingKey(session)), oaepHash: 'sha1' }, secret);
+  const oneTimeKey = unwrapSecretKey(session, forToken, [
+    { type: pkcs11.CKA_CLASS, value: pkcs11.CKO_SECRET_KEY },
+    { type: pkcs11.CKA_KEY_TYPE, value: pkcs11.CKK_AES },
+    { type: pkcs11.CKA_TOKEN, value: false },
+    { type: pkcs11.CKA_SENSITIVE, value: true },
+    { type: pkcs11.CKA_UNWRAP, value: true },
+  ]);
+  try {
+    firstThatWorks(methods, isRejection, ({ mechanism, cipher, iv }) => {
+      const wrapping = createCipheriv(cipher, secret, iv);
+      const wrapped = Buffer.concat([wrapping.update(pkcs8), wrapping.final()]);
+      return p11.C_UnwrapKey(handle, mechanism, oneTimeKey, wrapped, template);
+    });
+  } finally {
+    secret.fill(0);
+    p11.C_DestroyObject(handle, oneTimeKey);
+  }
+}

@@ -1,0 +1,159 @@
+/**
+ * Signs and decrypts with an OpenPGP key in an HSM.
+ *
+ * The token knows nothing of OpenPGP: the primary key and each subkey (the key's parts) are ordinary private keys there.
+ */
+import { diffieHellman, generateKeyPairSync, type KeyObject, publicDecrypt, verify } from 'node:crypto';
+import type { AnyKeyPacket } from 'openpgp';
+import type { OpenPgpSessionKey } from '#node/formats/crypto/key-operations/port.ts';
+import { parsedKey } from '#node/formats/crypto/openpgp/key-cache.ts';
+import { mpi } from '#node/formats/crypto/openpgp/packets.ts';
+import { publicKeyObjectOf } from '#node/formats/crypto/openpgp/public-key-object.ts';
+import { unwrapEcdh } from '#node/formats/crypto/openpgp/session-key-packet.ts';
+import { DIGEST_INFO } from '#node/formats/crypto/rsa-padding.ts';
+import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { HsmKeyTestResult } from '#node/pki/keys/port.ts';
+import { type HsmKeyRef, type HsmKeys, type HsmOpenPgpRef, signedWithAnotherKey } from './hsm-keys.ts';
+import { digestOf, mpiPair, type SigningInput } from './openpgp-key-object.ts';
+import { findSessionKey, type Pkesk, payloadLengths, sessionKeyIn } from './openpgp-session.ts';
+
+/** In the order of the public key. */
+export async function partsOf({
+  keyId,
+  publicKey,
+  residence,
+  parts,
+}: HsmOpenPgpRef): Promise<Map<AnyKeyPacket, HsmKeyRef>> {
+  const found = new Map<AnyKeyPacket, HsmKeyRef>();
+  for (const { keyPacket } of (await parsedKey(publicKey)).getKeys()) {
+    const part = parts[keyPacket.getFingerprint()];
+    const object = part === undefined ? null : publicKeyObjectOf(keyPacket);
+    if (part && object) found.set(keyPacket, { form: 'resident', keyId, publicKey: object, residence, part });
+  }
+  return found;
+}
+
+/** A token has the key only if it has every part. The key's URI is that of its last part. */
+export async function testOpenPgpInHsm(hsmKeys: HsmKeys, key: HsmOpenPgpRef): Promise<HsmKeyTestResult> {
+  let result: HsmKeyTestResult = { kind: 'lacking' };
+  for (const part of (await partsOf(key)).values()) {
+    result = await hsmKeys.test(part);
+    if (result.kind !== 'proved') break;
+  }
+  return result;
+}
+
+/** See `KeysPort.openPgpSign`. */
+export async function signInHsm(
+  hsmKeys: HsmKeys,
+  key: HsmOpenPgpRef,
+  request: SigningInput & { fingerprint: string },
+): Promise<Buffer> {
+  const [, part] =
+    [...(await partsOf(key))].find(([packet]) => packet.getFingerprint() === request.fingerprint) ?? [];
+  if (!part) throw new KeysError('no-such-key', 'the key has no signing key with this fingerprint');
+  return signatureValueBy(hsmKeys, part, request);
+}
+
+/** Only the digest goes to the token, which may be that of another gateway. */
+export async function signatureValueBy(
+  hsmKeys: HsmKeys,
+  part: HsmKeyRef,
+  request: SigningInput,
+): Promise<Buffer> {
+  const { keyId, publicKey } = part;
+  const { hash } = request;
+  if (hash === 'sha1') throw new KeysError('wrong-key-type', 'signing with SHA-1 is not allowed');
+  const tbs = digestOf(hash, request);
+  const signDigest = (scheme: 'rsa-pkcs1' | 'ecdsa'): Promise<Uint8Array> =>
+    hsmKeys.use(part, { do: 'sign', keyId, scheme: { scheme, hash }, tbs, prehashed: true });
+  switch (publicKey.asymmetricKeyType) {
+    case 'rsa': {
+      const signature = await signDigest('rsa-pkcs1');
+      if (!recovers(publicKey, signature, Buffer.concat([DIGEST_INFO[hash], tbs])))
+        throw signedWithAnotherKey(keyId);
+      return mpi(signature);
+    }
+    case 'ec': {
+      if (request.prehashed) throw new KeysError('wrong-key-type', 'ECDSA signs the data, not its digest');
+      const signature = await signDigest('ecdsa');
+      if (!verify(hash, request.input, publicKey, signature)) throw signedWithAnotherKey(keyId);
+      return ecdsaValue(signature);
+    }
+    default:
+      return mpiPair(await hsmKeys.use(part, { do: 'sign', keyId, scheme: { scheme: 'ed25519' }, tbs }));
+  }
+}
+
+function recovers(publicKey: KeyObject, signature: Uint8Array, digestInfo: Buffer): boolean {
+  try {
+    return publicDecrypt(publicKey, signature).equals(digestInfo);
+  } catch {
+    return false;
+  }
+}
+
+/** The two numbers of a verified Ecdsa-Sig-Value. Only the sequence can have a length of two octets, with P-521. */
+function ecdsaValue(der: Uint8Array): Buffer {
+  const rAt = der[1] === 0x81 ? 5 : 4;
+  const rEnd = rAt + (der[rAt - 1] as number);
+  return Buffer.concat([mpi(der.subarray(rAt, rEnd)), mpi(der.subarray(rEnd + 2))]);
+}
+
+/** See `KeysPort.openPgpSessionKey`. An unavailable HSM is an error, never a wrong key. */
+export async function sessionKeyInHsm(
+  hsmKeys: HsmKeys,
+  key: HsmOpenPgpRef,
+  pkesk: Uint8Array,
+): Promise<OpenPgpSessionKey | null> {
+  const parts = await partsOf(key);
+  return findSessionKey([...parts.keys()], pkesk, (packet, keyPacket) => {
+    const part = parts.get(keyPacket)!;
+    return part.publicKey.asymmetricKeyType === 'rsa'
+      ? openRsa(hsmKeys, part, packet)
+      : openEcdh(hsmKeys, part, keyPacket, packet);
+  });
+}
+
+/** The token returns random bytes unless the payload has the requested length, so each length is tried. */
+async function openRsa(hsmKeys: HsmKeys, part: HsmKeyRef, packet: Pkesk): Promise<OpenPgpSessionKey | null> {
+  const { c: ciphertext } = packet.encrypted;
+  if (!ciphertext) return null;
+  const request = {
+    do: 'unwrapRsa',
+    keyId: part.keyId,
+    transport: { scheme: 'rsa-pkcs1' },
+    ciphertext,
+  } as const;
+  for (const lengthBytes of payloadLengths(packet)) {
+    const sessionKey = sessionKeyIn(await hsmKeys.use(part, { ...request, lengthBytes }), packet);
+    if (sessionKey) return sessionKey;
+  }
+  return null;
+}
+
+async function openEcdh(
+  hsmKeys: HsmKeys,
+  part: HsmKeyRef,
+  key: AnyKeyPacket,
+  packet: Pkesk,
+): Promise<OpenPgpSessionKey | null> {
+  const { V: point, C: wrapped } = packet.encrypted;
+  const peer = point && publicKeyObjectOf(key, point);
+  if (!peer || !wrapped || hasLowOrder(peer)) return null;
+  const peerPublicKey = peer.export({ type: 'spki', format: 'der' });
+  const shared = await hsmKeys.use(part, { do: 'deriveSharedSecret', keyId: part.keyId, peerPublicKey });
+  const payload = unwrapEcdh(key, shared, wrapped.data);
+  return payload && sessionKeyIn(payload, packet);
+}
+
+/** A token reports such a point (RFC 7748 §6.1) like a failure of its own, and the message would wait for ever. */
+function hasLowOrder(publicKey: KeyObject): boolean {
+  if (publicKey.asymmetricKeyType !== 'x25519') return false;
+  try {
+    diffieHellman({ privateKey: generateKeyPairSync('x25519').privateKey, publicKey });
+    return false;
+  } catch {
+    return true;
+  }
+}

@@ -1,0 +1,130 @@
+/**
+ * Imported and OpenPGP keys in a cluster of two gateways with a SoftHSM token each, and one without an HSM.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
+import type { ResidentKeys } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
+import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master-key-service.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
+import { type GnupgPartner, gnupgPartner } from '../support/gateway/gnupg-partner.ts';
+import { keepAway } from '../support/gateway/keep-away.ts';
+import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { submit } from '../support/gateway/submit.ts';
+import { until } from '../support/gateway/until.ts';
+import { type SoftHsm, softHsm } from '../support/node/pki/hsm/softhsm.ts';
+
+const [ALICE, DORA, BOB] = ['alice@example.org', 'dora@example.org', 'bob@partner.example'];
+const reason = 'test';
+const modules: SoftHsm[] = [];
+let cluster: ScratchCluster;
+let first: Gateway;
+let second: Gateway;
+let without: Gateway;
+let bob: GnupgPartner;
+let messages = 0;
+
+/** The next process to start sees only this token. */
+function token(label: string) {
+  modules.push(softHsm());
+  return { hsm: modules.at(-1)!.makeToken(label).settings };
+}
+
+const soon = (holds: () => Promise<boolean> | boolean): Promise<void> =>
+  until(holds, 120_000, () => cluster.output());
+const hsm = ({ settingsFile }: Gateway, ...words: string[]) => cli(settingsFile, 'hsm', ...words);
+const keyOf = async ({ admin }: Gateway, address: string) =>
+  (await admin.query<ResidentKeys>('residentKeys.read')).keys.find(({ owner }) => owner === address);
+
+before(async () => {
+  cluster = await ScratchCluster.start();
+  without = cluster.first;
+  await cluster.init();
+  first = await cluster.join('auto', without, token('token-1'));
+  second = await cluster.join('auto', without, token('token-2'));
+  for (const gateway of [first, second, without]) await cluster.whole(gateway);
+  await addDomain(first, 'example.org');
+  bob = gnupgPartner(BOB);
+  const base64 = bob.run(['--export', BOB]).toString('base64');
+  await first.admin.change('certificates.import', { fileName: 'bob.gpg', base64, password: '', reason });
+  const tokens = async () => (await first.admin.query<MasterKeyStatus>('keyHome.status')).gateways;
+  await soon(async () => (await tokens()).filter(({ token }) => token !== null).length === 2);
+});
+after(async () => {
+  await cluster?.remove();
+  bob?.remove();
+  for (const soft of modules) soft.remove();
+});
+
+async function createKey({ admin }: Gateway, address: string): Promise<string> {
+  const [id = ''] = await admin.change<string[]>('certificates.createKeys', {
+    address,
+    technology: 'openpgp',
+  });
+  return id;
+}
+
+/** The user signs for Bob, and decrypts his reply. */
+async function exchange(gateway: Gateway, user: string, id: string): Promise<void> {
+  const pass = async (port: number, from: string, to: string, entity: string): Promise<string> => {
+    const field = `Message-ID: <${++messages}@example.org>`;
+    const mail = `From: ${from}\nTo: ${to}\nSubject: results\n${field}\n${entity}`.replace(/\r?\n/g, '\r\n');
+    await submit(port, { from, to: [to], mail });
+    const find = () =>
+      cluster.gateways.flatMap(({ delivered }) => delivered).find(({ text }) => text.includes(field));
+    await soon(() => find() !== undefined);
+    return find()!.text;
+  };
+  const { base64 } = await gateway.admin.query<{ base64: string }>('certificates.export', {
+    id,
+    format: 'openpgp-binary',
+  });
+  bob.run(['--import'], Buffer.from(base64, 'base64'));
+  assert.match(bob.decrypt(await pass(gateway.insidePort, user, BOB, '\nhello\n')).status, /GOODSIG/);
+  const encrypted = bob.run(['--armor', '--encrypt', '--recipient', user], 'thank you\n');
+  assert.match(await pass(gateway.outsidePort, BOB, user, `\n${encrypted}`), /thank you/);
+}
+
+describe('a key that is imported on one gateway', () => {
+  let id: string;
+
+  it('keeps its sealed copy until the other token has it too', async () => {
+    id = await createKey(first, ALICE);
+    const giveBack = keepAway(second, 'hsm');
+    try {
+      await succeeds(hsm(first, 'import', ALICE, '--reason', reason));
+      const refused = await hsm(first, 'erase-copies', ALICE, '--reason', reason);
+      assert.deepEqual([refused.code, /the token of gw-3 lacks it/.test(refused.out)], [1, true]);
+    } finally {
+      giveBack();
+    }
+    await soon(async () => isDeepStrictEqual((await keyOf(first, ALICE))?.gateways, ['gw-2', 'gw-3']));
+    await succeeds(hsm(first, 'erase-copies', ALICE, '--reason', reason));
+  });
+
+  it('serves a gateway without an HSM while the first token is unavailable', async () => {
+    await soon(async () => (await keyOf(without, ALICE))?.sealedCopy === false);
+    const giveBack = keepAway(first, 'hsm');
+    await exchange(without, ALICE, id).finally(giveBack);
+    const { use } = await without.admin.query<ResidentKeys>('residentKeys.read');
+    assert.ok(use && use.forwarded.operations - use.forwarded.failed >= 2);
+    await soon(async () => (await hsm(first, 'status')).code === 0);
+  });
+});
+
+describe('a gateway without an HSM', () => {
+  it("has an OpenPGP key generated and renewed in another gateway's token", async () => {
+    await succeeds(
+      hsm(without, 'new-keys', 'openpgp', '--openpgp-algorithm', 'nistp256', '--reason', reason),
+    );
+    const id = await createKey(without, DORA);
+    await exchange(without, DORA, id);
+    const { gateways } = (await keyOf(without, DORA))!;
+    assert.equal(gateways.length, 1);
+    await succeeds(cli(without.settingsFile, 'keys', 'renew', id, '--reason', reason));
+    assert.deepEqual((await keyOf(without, DORA))?.gateways, gateways);
+    await exchange(without, DORA, id);
+  });
+});

@@ -1,0 +1,336 @@
+/**
+ * OpenPGP keys in a token (SoftHSM), and the import of existing keys, with a real log and `keys` process. GnuPG is the
+ * other party.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { generateKeyPairSync, randomBytes, verify } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, afterEach, before, describe, it } from 'node:test';
+import pino from 'pino';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { formatOf } from '#domain/kernel/log-format.ts';
+import { ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
+import { isImported, type KeyFacts, keyStream } from '#domain/pki/keys/key-record.ts';
+import {
+  HSM_OPENPGP_ALGORITHMS,
+  type HsmOpenPgpAlgorithm,
+  KEY_RESIDENCE_STREAM,
+  keyResidenceDecider,
+} from '#domain/pki/keys/key-storage-policy.ts';
+import {
+  type CertificatesService,
+  certificatesService,
+} from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { renewOwnKey } from '#node/admin/features/pki/certificates/create-keys.ts';
+import { revokeOpenPgp } from '#node/admin/features/pki/certificates/revoke-openpgp.ts';
+import { handleSearch } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
+import {
+  eraseCopies,
+  importKeys,
+  planErasure,
+  planImport,
+} from '#node/admin/features/pki/hsm-keys/import-keys.ts';
+import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
+import { parsedKey } from '#node/formats/crypto/openpgp/key-cache.ts';
+import { packetsOf, TAG } from '#node/formats/crypto/openpgp/packets.ts';
+import { hashFor, makeSignature } from '#node/formats/crypto/openpgp/signature-packet.ts';
+import { refusedPins } from '#node/pki/hsm/process/pin.ts';
+import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
+import { hsmToken } from '#node/pki/hsm/process/token.ts';
+import { gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+import { faultyModule } from '../../../../support/node/pki/hsm/faulty-module.ts';
+import { softHsm } from '../../../../support/node/pki/hsm/softhsm.ts';
+
+const soft = softHsm();
+const faulty = faultyModule(soft);
+const { settings } = soft.makeToken('gateway-1');
+const pool = sessionPool({ ...settings, module: faulty.module }, 1);
+const hsm = hsmToken(pool, {
+  ...{ pin: settings.pin, refused: refusedPins(join(soft.folder, 'refused')) },
+  ...{ timeoutMs: 20_000, sessionsMax: 1, log: pino({ level: 'silent' }) },
+});
+const gnupg = gnupgPartner('bob@partner.example');
+let stage: RealParts;
+let parts: RealParts['parts'];
+let certificates: CertificatesService;
+let node: string;
+
+before(async () => {
+  stage = await realParts(hsm);
+  parts = stage.parts;
+  certificates = certificatesService(parts);
+  ({ node } = await parts.ledger.identity());
+});
+afterEach(() => faulty.be());
+after(async () => {
+  await stage?.stop();
+  await pool.stop();
+  soft.remove();
+  gnupg.remove();
+});
+
+const by = () => stage.by('cli');
+const keysOf = (address: string): KeyFacts[] =>
+  parts.models.ownKeys.ofAddress(address).map(({ facts }) => facts);
+const keyOf = (address: string): KeyFacts => keysOf(address).findLast(({ fingerprint }) => fingerprint)!;
+const gateways = () => [{ node, name: 'gw-1' }];
+
+async function choose(openpgp?: HsmOpenPgpAlgorithm, signing = false): Promise<void> {
+  const choice = {
+    authorities: false,
+    signing,
+    decryption: signing,
+    dkim: false,
+    ...(openpgp && { openpgp }),
+  };
+  await perform(
+    parts,
+    keyResidenceDecider,
+    KEY_RESIDENCE_STREAM,
+    { type: 'ChooseKeyResidence', ...choice },
+    by(),
+  );
+}
+
+async function create(address: string, technology: 'smime' | 'openpgp' = 'openpgp'): Promise<void> {
+  await certificates.createKeys({ address, technology }, by());
+  await awaitReadModels(parts);
+}
+
+async function moveIn(...terms: string[]): Promise<(string | null)[]> {
+  const plan = await planImport(parts.models, terms, []);
+  const rows = await importKeys(
+    parts,
+    plan.map(({ keyId }) => keyId),
+    by(),
+  );
+  return rows.map(({ problem }) => problem);
+}
+
+async function erase(...terms: string[]): Promise<(string | null)[]> {
+  const request = { force: false, gateways: gateways() };
+  const plan = await planErasure(parts, terms, request);
+  const rows = await eraseCopies(
+    parts,
+    plan.map(({ keyId }) => keyId),
+    request,
+    by(),
+  );
+  return rows.map(({ problem }) => problem);
+}
+
+/** GnuPG encrypts to the current public key. */
+function encryptTo(address: string, ...options: string[]): Buffer {
+  const { publicKey, fingerprint } = keyOf(address);
+  gnupg.run(['--import'], Buffer.from(fromBase64Url(publicKey)));
+  return gnupg.run([...options, '--encrypt', '--recipient', fingerprint!], 'the results');
+}
+
+const pkeskOf = (message: Buffer): Buffer =>
+  message.subarray(0, [...packetsOf(message)].find(({ tag }) => tag === TAG.pkesk)!.end);
+
+/** GnuPG confirms the session key. */
+async function assertDecrypts(address: string, message: Buffer): Promise<void> {
+  const found = await parts.keys.openPgpSessionKey({ keyId: keyOf(address).keyId, pkesk: pkeskOf(message) });
+  const cipher = { aes128: 7, aes192: 8, aes256: 9 }[found?.algorithm ?? ''];
+  const override = `${cipher}:${Buffer.from(found?.key ?? []).toString('hex')}`;
+  assert.equal(
+    gnupg.run(['--override-session-key', override, '--decrypt'], message).toString(),
+    'the results',
+  );
+}
+
+async function assertWorks(address: string): Promise<void> {
+  await assertDecrypts(address, encryptTo(address));
+  await assertDecrypts(address, encryptTo(address, '--cipher-algo', 'AES128', '--throw-keyids'));
+  const { keyId, publicKey } = keyOf(address);
+  const signer = { keyId, publicKey: fromBase64Url(publicKey), keys: parts.keys };
+  const { keyPacket: packet } = await parsedKey(signer.publicKey);
+  for (const data of [randomBytes(10), randomBytes(300_000)]) {
+    const signature = await makeSignature(
+      { signer, packet, hash: hashFor(packet), atMs: Date.now() },
+      0,
+      data,
+    );
+    writeFileSync(join(gnupg.folder, 'signature'), signature.packet);
+    const status = gnupg.run(['--status-fd', '1', '--verify', join(gnupg.folder, 'signature'), '-'], data);
+    assert.match(status.toString(), new RegExp(`GOODSIG \\w+ .*${address}`));
+  }
+}
+
+/** Mail to the previous subkey still decrypts. */
+async function assertRenews(address: string): Promise<void> {
+  const [earlier, before] = [encryptTo(address), keyOf(address)];
+  await renewOwnKey(parts, before.fingerprint!, by());
+  const { fingerprint, secret, hsmParts = {} } = keyOf(address);
+  assert.deepEqual([fingerprint, secret], [before.fingerprint, undefined]);
+  assert.equal(Object.keys(hsmParts).length, Object.keys(before.hsmParts ?? {}).length + 1);
+  assert.notDeepEqual(pkeskOf(encryptTo(address)).subarray(3, 12), pkeskOf(earlier).subarray(3, 12));
+  await assertWorks(address);
+  await assertDecrypts(address, earlier);
+}
+
+describe('a policy from before OpenPGP keys could be in an HSM', () => {
+  it('leaves them in the log, and needs no new log format', async () => {
+    await choose(undefined, true);
+    await create('olga@example.org');
+    const { keyId, resident } = keyOf('olga@example.org');
+    assert.equal(resident, undefined);
+    for (const stream of [KEY_RESIDENCE_STREAM, keyStream(keyId)])
+      for (const event of await parts.ledger.readStream(stream)) assert.ok(formatOf(event)! < 4);
+    await choose();
+  });
+});
+
+describe('an existing key', () => {
+  const olga = 'olga@example.org';
+
+  it('is left alone if it does not work in the token, which keeps nothing of it', async () => {
+    await create('otto@example.org', 'smime');
+    const { keyId } = keysOf('otto@example.org').find(({ usage }) => usage !== 'sign')!;
+    faulty.be('mute 1');
+    assert.match((await moveIn(keyId)).join(), /does not permit/);
+    assert.equal(parts.models.ownKeys.get(keyId)?.facts.resident, undefined);
+    assert.equal(await hsm.findKey({ id: keyId }), null);
+  });
+
+  it('is skipped by a dry run if the token lacks a mechanism; the root key unless it is named', async () => {
+    const lacks = [{ use: 'ed25519-sign', mechanism: 'CKM_EDDSA' }] as const;
+    const problems = async (term: string) =>
+      (await planImport(parts.models, [term], lacks)).map(({ problem }) => problem);
+    assert.deepEqual(await problems(olga), ['the token lacks CKM_EDDSA']);
+    assert.match((await problems('authorities')).join(), /better kept offline/);
+    assert.deepEqual(await problems(ROOT_AUTHORITY_ID), [null]);
+    await assert.rejects(problems('nobody@example.org'), /is not a key/);
+  });
+
+  it('is wrapped for a token that rejects private keys in plaintext', async () => {
+    faulty.be('wrapped 1');
+    assert.deepEqual(new Set(await moveIn('otto@example.org')), new Set([null]));
+    const { privateKey, publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-384' });
+    const uri = await hsm.importKey({
+      id: 'wrapped',
+      pkcs8: privateKey.export({ type: 'pkcs8', format: 'der' }),
+    });
+    const tbs = randomBytes(10);
+    assert.ok(
+      verify(
+        'sha384',
+        tbs,
+        publicKey,
+        await hsm.sign({ uri, scheme: { scheme: 'ecdsa', hash: 'sha384' }, tbs }),
+      ),
+    );
+  });
+
+  it('is used only in the token once it has moved, and cannot be exported', async () => {
+    const earlier = encryptTo(olga);
+    await assertDecrypts(olga, earlier);
+    assert.deepEqual(await moveIn('openpgp'), [null, null]); // With the company key.
+    await assertWorks(olga);
+    const { keyId, publicKey } = keyOf(olga);
+    await assert.rejects(
+      parts.keys.exportOpenPgp({ keyId, publicKey: fromBase64Url(publicKey), passphrase: 'a' }),
+      { code: 'key-stays' },
+    );
+    faulty.be('gone 1');
+    await assert.rejects(assertDecrypts(olga, earlier), { code: 'unavailable' });
+    faulty.be();
+    await assertDecrypts(olga, earlier);
+  });
+
+  it('returns from its sealed copy to a token that has lost it, and the copy is not erased meanwhile', async () => {
+    for (const id of Object.values(keyOf(olga).hsmParts!)) await hsm.remove({ uri: `pkcs11:id=${id}` });
+    assert.match((await erase(olga)).join(), /does not work in this gateway's token/);
+    await handleSearch(parts, Date.now).check('all');
+    await assertWorks(olga);
+  });
+
+  it('keeps its sealed copy while that shares a data key with a software key', async () => {
+    await create('otto@example.org');
+    assert.deepEqual(await erase('otto@example.org'), [null, null]); // Created after the first move, so it is sealed apart.
+    await assertWorks('otto@example.org');
+    const { secret } = keyOf(olga);
+    const ownKeys = [...parts.models.ownKeys.all()];
+    const sibling = {
+      status: 'active',
+      since: 0,
+      facts: { ...keyOf('otto@example.org'), secret: secret! },
+    } as const;
+    const models = { ownKeys: { all: () => [...ownKeys, sibling], allOfFingerprint: () => [] } };
+    const [row] = await planErasure({ ...parts, models } as never, [olga], {
+      force: true,
+      gateways: gateways(),
+    });
+    assert.match(row?.problem ?? '', /only together with key/);
+  });
+
+  it('has no sealed copy after the erasure, also from before a renewal, and still works', async () => {
+    const { keyId, secret } = keyOf(olga);
+    await assertRenews(olga);
+    assert.deepEqual(await erase(olga), [null]);
+    assert.equal(await parts.ledger.vault.get(`data-key/${secret?.subject}`), null);
+    await assert.rejects(parts.keys.copyToHsm({ keyId }), { code: 'no-such-key' });
+    assert.deepEqual(await erase(olga), []);
+    await assertWorks(olga);
+  });
+
+  for (const algorithm of ['rsa2048', 'nistp521']) {
+    it(`from GnuPG (${algorithm}) moves, and is still an imported key after a renewal`, async () => {
+      const address = `${algorithm}@example.org`;
+      gnupg.run(['--quick-generate-key', address, algorithm, 'cert,sign', '1y']);
+      const [, fingerprint = ''] =
+        /^fpr:+(\w+)/m.exec(gnupg.run(['--with-colons', '-K', address]).toString()) ?? [];
+      gnupg.run(['--quick-add-key', fingerprint, algorithm, 'encr', '1y']);
+      await certificates.import(
+        { fileName: 'key', bytes: gnupg.run(['--export-secret-keys', address]), password: '' },
+        by(),
+      );
+      assert.deepEqual([await moveIn('imported'), await erase('imported')], [[null], [null]]);
+      await assertWorks(address);
+      await assertRenews(address);
+      assert.ok(isImported(keyOf(address)));
+    });
+  }
+});
+
+describe('an OpenPGP key generated in the token', () => {
+  for (const algorithm of HSM_OPENPGP_ALGORITHMS.filter((name) => name !== 'rsa4096')) {
+    it(`with ${algorithm} is certified, signs, decrypts, and is renewed and revoked`, async () => {
+      const address = `new-${algorithm}@example.org`;
+      await choose(algorithm);
+      await create(address);
+      assert.deepEqual(
+        [keyOf(address).secret, Object.keys(keyOf(address).resident ?? {})],
+        [undefined, [node]],
+      );
+      await assertWorks(address);
+      gnupg.run(['--import'], Buffer.from(fromBase64Url(parts.models.ownKeys.companyKey()!.facts.publicKey)));
+      const listing = () => gnupg.run(['--with-colons', '--check-sigs', address]).toString();
+      assert.match(listing(), /^sig:!:.*certifies keys/m);
+      assert.match(listing(), algorithm === 'rsa3072' ? /^sub:.:3072:1:/m : /^sub:.:\d+:18:/m);
+      await assertRenews(address);
+      await revokeOpenPgp(parts, keyOf(address).fingerprint!, 'keyCompromise', by());
+      gnupg.run(['--import'], Buffer.from(fromBase64Url(keyOf(address).publicKey)));
+      assert.match(listing(), /^pub:r:/m);
+    });
+  }
+
+  it('answers a damaged session key packet with a random key, not with an error', async () => {
+    for (const address of ['rsa2048@example.org', 'nistp521@example.org', 'olga@example.org']) {
+      const pkesk = pkeskOf(encryptTo(address));
+      const open = (damaged: Buffer) =>
+        parts.keys.openPgpSessionKey({ keyId: keyOf(address).keyId, pkesk: damaged });
+      const point = pkesk.indexOf(Buffer.of(0x01, 0x07, 0x40), 12) + 3; // All zero is a low-order point on Curve25519.
+      const variants = [
+        Buffer.from(pkesk).fill(7, pkesk.length - 4),
+        Buffer.from(pkesk).fill(0, Math.max(point, 15), 47),
+      ];
+      for (const damaged of variants) assert.notDeepEqual(await open(damaged), await open(damaged));
+    }
+  });
+});
