@@ -1,5 +1,5 @@
 /** Finds the third-party components of the packaged program: npm packages, and code bundled into `dist/` and the admin UI. */
-import { globSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Part } from './bill-of-materials.ts';
 import { embeddedComponents } from './embedded-components.ts';
@@ -41,6 +41,29 @@ function bundledIntoAdminUi(program: string, lockfile: Lockfile): string[] {
   return [...folders, ...['node_modules/vite', 'node_modules/rolldown'].filter((folder) => lockfile[folder])];
 }
 
+const ROOTS = 'node/admin/features/pki/public-roots/snapshot.json';
+
+/** The snapshot of public roots, which is bundled into `dist/`. Earlier releases have none. */
+function publicRoots(sources: string): Part[] {
+  if (!existsSync(join(sources, ROOTS))) return [];
+  const { version, licence, notice, source } = JSON.parse(readFileSync(join(sources, ROOTS), 'utf8'));
+  const purl = `pkg:generic/nss-certdata@${version}`;
+  const text = `The root certificates for email from ${source}\n\n${notice}\nSee also /usr/share/common-licenses/MPL-2.0.`;
+  return [
+    {
+      ref: purl,
+      purl,
+      type: 'data',
+      name: 'nss-certdata',
+      version,
+      licence,
+      text,
+      paths: ['dist'],
+      needs: [],
+    },
+  ];
+}
+
 /**
  * `direct` holds the `ref` of each component that Sealgate itself depends on or bundles. `sources` must contain the
  * lockfile and its installed packages.
@@ -77,7 +100,10 @@ export function componentsOf(program: string, sources: string): { parts: Part[];
     ]);
     for (const part of inside) parts.set(part.ref, part);
   }
+  const roots = publicRoots(sources);
+  for (const part of roots) parts.set(part.ref, part);
   const direct = [
+    ...roots.map(({ ref }) => ref),
     ...dependenciesOf(lockfile, '', program).map(refOf),
     ...[...new Set(bundledIntoProgram(program))].map((folder) => add(sources, folder, 'dist', [])),
     ...bundledIntoAdminUi(program, lockfile).map((folder) => add(sources, folder, 'admin-ui/dist', [])),

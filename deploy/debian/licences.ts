@@ -19,6 +19,8 @@ const COPYLEFT: Readonly<Record<string, string>> = {
 };
 
 function isAllowed({ name, licence, paths }: Part): boolean {
+  // Data rather than code. Its notice names the source, and `sealgate roots update` replaces it.
+  if (name === 'nss-certdata') return licence === 'MPL-2.0';
   if (COPYLEFT[name] === licence) return paths.every((path) => path.startsWith('node_modules/'));
   const expression = licence.replace(/^\(([^()]*)\)$/, '$1');
   if (/[()]/.test(expression)) return false;

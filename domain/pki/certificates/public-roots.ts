@@ -94,7 +94,8 @@ export type PublicRootsEvent = Timed<
 type Refusal = 'unknown' | 'malformed' | 'doubtful-root-list';
 
 const CONFIRM_MS = 30 * DAY_MS; // An unchanged download is recorded this often, to show that the list is still current.
-const REMOVED_SHARE_MAX = 0.2; // Mozilla's clean-ups remove about a tenth of the list at most.
+const REMOVED_SHARE_MAX = 0.2; // The large clean-up in NSS 3.123 removed a seventh.
+const NEW_ROOT_AGE_MAX_MS = 10 * 365 * DAY_MS; // Roots are a few years old when Mozilla admits them.
 
 export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, PublicRoots, Refusal> = {
   zero: {
@@ -166,21 +167,32 @@ export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, P
   },
 };
 
-export const hasChanges = ({ added, removed, changed }: ListChanges): boolean =>
+/** Whether the list has a root with this key, and an operator has distrusted it. */
+export const isDistrustedRoot = ({ distrustedKeys, roots }: PublicRoots, key: string): boolean =>
+  distrustedKeys.includes(key) && roots.some(({ publicKeySha256 }) => publicKeySha256 === key);
+
+const hasChanges = ({ added, removed, changed }: ListChanges): boolean =>
   added.length + removed.length + changed.length > 0;
 
 /** The CCADB gives only the day, and NSS a time within it. */
 const dayOf = (time: Instant | null): number => (time === null ? Infinity : Math.floor(time / DAY_MS));
 
-/** The first list needs no approval. A root that was removed before always does: it may come from an outdated list. */
+/**
+ * The first list needs no approval. Later, a root that is old or was removed before always does, because it may come
+ * from an outdated list.
+ */
 export function changesTo(store: PublicRoots, { roots }: RootList): ListChanges {
   const current = new Map(store.roots.map((root) => [root.sha256, root]));
   const listed = new Set(roots.map(({ sha256 }) => sha256));
-  const areApproved = store.origin !== null && store.settings.additions === 'approved';
+  const needsApproval = ({ sha256, notBefore }: PublicRoot): boolean =>
+    store.origin !== null &&
+    (store.settings.additions === 'approved' ||
+      store.removed.includes(sha256) ||
+      notBefore < store.origin.asOf - NEW_ROOT_AGE_MAX_MS);
   return {
     added: roots
       .filter(({ sha256 }) => !current.has(sha256))
-      .map((root) => ({ ...root, needsApproval: areApproved || store.removed.includes(root.sha256) })),
+      .map((root) => ({ ...root, needsApproval: needsApproval(root) })),
     removed: store.roots
       .filter(({ sha256 }) => !listed.has(sha256))
       .map(({ sha256, subject }) => ({ sha256, subject })),

@@ -161,6 +161,20 @@ const ownerNotices = setting({
   set: (api, desired, reason) => api.certificates.chooseOwnerNotices.mutate({ wanted: desired, reason }),
 });
 
+const publicRoots = setting({
+  name: 'publicRoots',
+  schema: z.strictObject({
+    enabled: z.boolean(),
+    additions: inputSchema('publicRoots.configure', 'additions'),
+    url: inputSchema('publicRoots.configure', 'url'),
+  }),
+  async current(api) {
+    const { enabled, additions, url } = await api.publicRoots.list.query();
+    return { enabled, additions, url };
+  },
+  set: (api, settings, reason) => api.publicRoots.configure.mutate({ ...settings, reason }),
+});
+
 const seatLimit = setting({
   name: 'seatLimit',
   schema: inputSchema('directory.limitSeats', 'limit'),
@@ -253,6 +267,7 @@ export const SETTING_SECTIONS: readonly Section[] = [
   pdfTemplates,
   noticeTemplates,
   certificateProfiles,
+  publicRoots,
   mailChecks,
   heldDigest,
   ownerNotices,

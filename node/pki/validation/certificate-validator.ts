@@ -9,6 +9,7 @@
 import { createHash } from 'node:crypto';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { SignatureProblem } from '#domain/mail/verdict.ts';
+import { isDistrustedRoot } from '#domain/pki/certificates/public-roots.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
@@ -396,6 +397,7 @@ function trustBasisFor(models: ReadModels, leaf: X509Certificate, domain: string
     const known = certificates.get(sha256);
     if (!known?.facts.usages.includes('ca') || known.status !== 'known' || known.trust === 'distrusted')
       return [];
+    if (isDistrustedRoot(models.publicRoots.store, known.facts.publicKeySha256)) return [];
     return [cachedCertificate(fromBase64Url(known.facts.der))];
   });
   return authorities.length > 0 ? authorities : undefined;

@@ -11,6 +11,8 @@ import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Cli, good } from '../../support/node/admin/cli/cli-run.ts';
 import { webClient } from '../../support/node/admin/server/web-client.ts';
+import { pem, root } from '../../support/node/formats/crypto/x509/made-certificate.ts';
+import { ccadbReport } from '../../support/node/pki/root-lists.ts';
 
 const DAY_MS = 86_400_000;
 export const WAIT_MS = 120_000;
@@ -144,6 +146,8 @@ async function changeSettings(hands: Hands, certificate: string): Promise<void> 
     `authorities connect town.example https://127.0.0.1:${port}/.well-known/est`,
     'profiles set example.org --days 400 --key p-256',
     `timestamps set http://127.0.0.1:${port}/`,
+    `roots update ${fileWith(hands, 'roots.csv', ccadbReport({ certificate: root().certificate.der }))} --force`,
+    `certs import ${fileWith(hands, 'partner-ca.pem', pem(root().certificate.der))}`,
     'audit stamps --every 60',
     `pdf set-template ${fileWith(hands, 'template.yaml', 'company: Example\n')} --domain example.org`,
     `pdf set-policy ${fileWith(hands, 'pdf.yaml', 'bits: 100\n')}`,

@@ -8,6 +8,7 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
+import type { PublicRootStore } from '#node/admin/features/pki/public-roots/public-roots-service.ts';
 import { runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { releaseClock } from './release-clock.ts';
@@ -39,6 +40,9 @@ describe('the data of release 0.1.0', () => {
         'policy.state',
       );
       assert.ok(policy.published.book.rules.some((rule) => rule.name === 'Outgoing'));
+      const roots = await gateway.admin.query<PublicRootStore>('publicRoots.list');
+      assert.deepEqual([roots.enabled, roots.isSetUp], [false, false], 'public roots are only offered');
+      assert.ok(roots.roots.length > 0);
     } finally {
       await gateway.remove();
     }

@@ -89,7 +89,12 @@ export const commands: Commands = {
         api,
         await api.setup.carryOut.mutate({ leaveTryOut, reason: need(reason, 'reason') }),
       );
-      print({ ...plan, ...outcome }, lines, describeSettingsOutcome(outcome));
+      print(
+        { ...plan, ...outcome },
+        lines,
+        describeSettingsOutcome(outcome),
+        'To see which public CAs are trusted for S/MIME, run: sealgate roots',
+      );
       return outcome.kind !== 'put-back';
     },
   }),

@@ -3,6 +3,7 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { type AuthorityPurpose, crlEntries } from '#domain/pki/certificates/authority.ts';
 import { type AuthorityRequest, ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
+import { isDistrustedRoot } from '#domain/pki/certificates/public-roots.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import type { QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { ExportedFile } from '#node/admin/features/pki/certificates/certificates-types.ts';
@@ -118,7 +119,7 @@ export function undecidedMethods(deps: AuthoritiesDeps) {
   };
 }
 
-/** Omits our own CAs, and intermediate CAs that are trusted through their root. */
+/** Omits our own CAs, public roots, and intermediate CAs that are trusted through their root. */
 function listPrivate(deps: ServiceDeps): PrivateAuthority[] {
   const { models } = deps;
   const own = new Set([...models.authorities.authorities()].map(({ facts }) => facts.sha256));
@@ -129,6 +130,7 @@ function listPrivate(deps: ServiceDeps): PrivateAuthority[] {
     if (known.status === 'revoked') return row('revoked');
     if (known.trust === 'distrusted') return row('distrusted');
     const isAnchor = models.authorities.anchor(sha256)?.status === 'trusted';
+    if (!isAnchor && isDistrustedRoot(models.publicRoots.store, known.facts.publicKeySha256)) return [];
     if (!isAnchor && (known.origin !== 'operator' || isTrustedAuthority(models, known))) return [];
     return row(notAfterMs < clockOf(deps) ? 'expired' : isAnchor ? 'trusted' : 'untrusted');
   });

@@ -2,6 +2,7 @@
 
 import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { isDistrustedRoot } from '#domain/pki/certificates/public-roots.ts';
 import { anchorStream, trustAnchorDecider } from '#domain/pki/certificates/trust-anchor.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -20,7 +21,7 @@ export async function trustCertificate(
   by: Actor,
 ): Promise<void> {
   const { sha256, der, subject, notAfter, usages, publicKeySha256 } = known.facts;
-  if (trust === 'trusted' && deps.models.publicRoots.store.distrustedKeys.includes(publicKeySha256)) {
+  if (trust === 'trusted' && isDistrustedRoot(deps.models.publicRoots.store, publicKeySha256)) {
     throw new AdminRefusal(
       'not-allowed',
       'This CA is distrusted as a public root. Trust it there first: sealgate roots trust',

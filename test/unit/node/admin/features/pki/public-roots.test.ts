@@ -38,14 +38,14 @@ describe('a new list', () => {
     assert.equal(update(next), 0, 'repeating it records nothing');
   });
 
-  it('does not bring back a removed root without approval', () => {
+  it('does not add a removed or very old root without approval', () => {
     const { update, state } = storeWith(listOf(...TEN));
     update(listOf(...TEN.slice(1)));
-    update(listOf(...ROOTS));
+    update(listOf(...ROOTS, root({ name: 'Old', notBefore: NOW - 4000 * DAY_MS })));
     const pending = state().roots.filter(({ needsApproval }) => needsApproval);
     assert.deepEqual(
       pending.map(({ subject }) => subject),
-      ['CN=Root 0'],
+      ['CN=Root 0', 'CN=Old'],
     );
   });
 

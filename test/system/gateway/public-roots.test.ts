@@ -1,0 +1,189 @@
+/**
+ * The public root store of a new gateway, with a stand-in public CA: by command line, by mail and in the browser.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:https';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { after, before, it } from 'node:test';
+import { adminClient } from '#node/admin/client/admin-client.ts';
+import type { PublicRootStore } from '#node/admin/features/pki/public-roots/public-roots-service.ts';
+import { shippedList } from '#node/admin/features/pki/public-roots/root-lists.ts';
+import { testBrowser } from '../../support/e2e/browser.ts';
+import { accessible, fitsWidth } from '../../support/e2e/look.ts';
+import { type OpensslAuthority, opensslAuthority } from '../../support/gateway/openssl-authority.ts';
+import { addOurDomain } from '../../support/gateway/our-domain.ts';
+import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+import { submit } from '../../support/gateway/submit.ts';
+import { until as within } from '../../support/gateway/until.ts';
+import { type Cli, cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { ccadbReport } from '../../support/node/pki/root-lists.ts';
+
+const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
+const alice = 'alice@example.org';
+const paul = 'paul@partner.example';
+let gateway: Gateway;
+let run: Cli;
+let publicCa: OpensslAuthority;
+let shipped: { certificate: Buffer }[];
+
+before(async () => {
+  publicCa = opensslAuthority('Stand-in');
+  const mirror = '-newkey rsa:2048 -nodes -keyout mirror.key -out mirror.pem -subj /CN=mirror';
+  publicCa.run(['req', '-x509', ...mirror.split(' '), '-addext', 'subjectAltName=IP:127.0.0.1']);
+  const tlsCaFile = join(publicCa.folder, 'mirror.pem');
+  gateway = await runGateway({ fetch: { allowPrivate: ['127.0.0.1/32'], tlsCaFile } });
+  run = cli('--config', gateway.settingsFile);
+  await addOurDomain(gateway, 'example.org');
+  publicCa.issue('paul', paul);
+  shipped = (await shippedList())!.roots.map(({ der }) => ({ certificate: Buffer.from(der, 'base64url') }));
+  await until(() => gateway.output().includes('First sign-in'), 'the first start');
+});
+after(async () => {
+  await gateway?.remove();
+  publicCa?.remove();
+});
+
+const until = (condition: () => boolean | Promise<boolean>, what: string): Promise<void> =>
+  within(condition, 60_000, () => `${what}\n${gateway.output()}`);
+
+function saved(name: string, content: string | Buffer): string {
+  writeFileSync(join(gateway.folder, name), content);
+  return join(gateway.folder, name);
+}
+
+let messages = 0;
+async function isSignatureValid(): Promise<boolean> {
+  const subject = `signed-${++messages}`;
+  const mail = publicCa.signedMail({ by: 'paul', from: paul, to: alice, subject });
+  await submit(gateway.outsidePort, { from: paul, to: [alice], mail });
+  const { text } = await gateway.arrival(alice, (item) => item.text.includes(subject));
+  return /^X-Sealgate-Report: Valid signature/m.test(text);
+}
+
+const store = (client = gateway.admin) => client.query<PublicRootStore>('publicRoots.list');
+const standIn = async (client = gateway.admin) =>
+  (await store(client)).roots.find(({ subject }) => subject.includes('Stand-in'));
+
+it('starts with the shipped roots, which stay out of the certificate list', async () => {
+  const { enabled, origin, roots } = await store();
+  assert.deepEqual([enabled, origin.kind, roots.length], [true, 'snapshot', shipped.length]);
+  assert.doesNotMatch(await good(run('certs', 'list')), /GlobalSign/);
+  assert.doesNotMatch(await good(run('certs', 'expiring', '--days', '3000')), /GlobalSign/);
+  assert.equal(await isSignatureValid(), false);
+  await until(async () => (await good(run('ca', 'pending'))).includes('Stand-in'), 'the pending CA');
+});
+
+it('rejects a truncated list, previews a complete one, and trusts its new root', async () => {
+  const short = await run(
+    'roots',
+    'update',
+    saved('short.csv', ccadbReport(...shipped.slice(0, 9))),
+    '--reason',
+    'test',
+  );
+  assert.deepEqual([short.code, /may be truncated/.test(short.out)], [1, true]);
+  const file = saved('roots.csv', ccadbReport(...shipped, { certificate: publicCa.root }));
+  assert.match(await good(run('roots', 'update', file, '--dry-run')), /^\+ added .*Stand-in.*\nDry run/);
+  assert.equal(await standIn(), undefined);
+  await good(run('roots', 'update', file, '--reason', 'new list'));
+  assert.match(await good(run('roots', 'history')), /^.*roots\.csv.*new list.*\n {2}\+ added .*Stand-in/);
+  assert.doesNotMatch(await good(run('ca', 'pending')), /Stand-in/);
+  await until(isSignatureValid, 'a valid signature');
+  await until(async () => (await good(run('certs', '--search', paul))).includes(paul), 'his certificate');
+  const mail = `From: ${alice}\r\nTo: ${paul}\r\nSubject: reply\r\n\r\nconfidential\r\n`;
+  await submit(gateway.insidePort, { from: alice, to: [paul], mail });
+  assert.match((await gateway.arrival(paul)).text, /smime-type=(auth)?enveloped-data/i);
+});
+
+it('stops trusting a distrusted root, and shows the earlier state as it was', async () => {
+  const { rows } = await gateway.admin.query<{ rows: { position: string }[] }>('audit.events', { limit: 1 });
+  const { id } = (await standIn())!;
+  await good(run('roots', 'distrust', id.slice(0, 14), '--reason', 'incident'));
+  await until(async () => !(await isSignatureValid()), 'an untrusted signature');
+  await good(run('certs', 'import', saved('root.pem', publicCa.root), '--reason', 'test'));
+  assert.match((await run('certs', 'trust', id, '--reason', 'test')).err, /distrusted as a public root/);
+  assert.equal((await standIn())?.state, 'distrusted');
+  assert.equal((await standIn(adminClient(gateway.layout, null, rows[0]!.position)))?.state, 'trusted');
+});
+
+it('downloads the list over HTTPS only, and keeps the distrust', async (t) => {
+  const [cert, key] = ['pem', 'key'].map((type) => readFileSync(join(publicCa.folder, `mirror.${type}`)));
+  let body = '';
+  const server = createServer({ cert, key }, (_, response) => response.end(body)).listen(0, '127.0.0.1');
+  t.after(() => server.close());
+  await once(server, 'listening');
+  const place = `127.0.0.1:${(server.address() as AddressInfo).port}/roots.csv`;
+  assert.notEqual((await run('roots', 'set', '--url', `http://${place}`, '--reason', 'test')).code, 0);
+  await good(run('roots', 'set', '--url', `https://${place}`, '--reason', 'test'));
+  assert.match((await run('roots', 'update', '--reason', 'test')).err, /neither certdata/);
+  body = ccadbReport(...shipped, { certificate: publicCa.root, distrustAfter: '2030.01.31' });
+  assert.match(
+    await good(run('roots', 'update', '--reason', 'test')),
+    /^~ changed .*distrust after 2030-01-31/,
+  );
+  assert.deepEqual([(await store()).origin.kind, (await standIn())?.state], ['download', 'distrusted']);
+});
+
+it('updates the list, approves a root and trusts an imported CA in the browser', async (t) => {
+  const [newRoot, privateCa] = [opensslAuthority('Newcomer'), opensslAuthority('Partner')];
+  const browser = await testBrowser();
+  t.after(() => Promise.all([browser.dispose(), newRoot.remove(), privateCa.remove()]));
+  const settings = saved('apply.yaml', 'publicRoots: { additions: approved, url: null }\n');
+  await good(run('apply', '-f', settings));
+  const page = await browser.context.newPage();
+  await page.emulateMedia({ colorScheme: 'dark', reducedMotion: 'reduce' });
+  const password = /password (\S+) \(shown/.exec(gateway.output())![1]!;
+  const own = 'a long password of my own';
+  const asAdmin = adminClient(gateway.layout, { name: 'admin', password });
+  await asAdmin.change('session.changePassword', { current: password, next: own });
+  await page.goto(`${gateway.webUrl}/certificates/trusted`);
+  await page.locator('input[autocomplete=username]').fill('admin');
+  await page.locator('input[autocomplete=current-password]').fill(own);
+  await page.keyboard.press('Enter');
+  async function look(name: string): Promise<void> {
+    await accessible(page, name);
+    await fitsWidth(page, name);
+    if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`) });
+  }
+  async function confirm(title: string, action: string): Promise<void> {
+    const dialog = page.getByRole('dialog', { name: title });
+    await dialog.getByLabel('Reason').fill('checked');
+    await dialog.getByRole('button', { name: action, exact: true }).click();
+    await dialog.waitFor({ state: 'detached' });
+  }
+  await page.setViewportSize({ width: 360, height: 1300 });
+  await page.getByRole('button', { name: 'Update', exact: true }).click();
+  const next = ccadbReport(
+    ...shipped.slice(1),
+    { certificate: publicCa.root },
+    { certificate: newRoot.root },
+  );
+  await page.getByRole('dialog').locator('input[type=file]').setInputFiles(saved('next.csv', next));
+  await page.getByRole('button', { name: 'Preview' }).click();
+  await page.getByRole('dialog').getByText('Removed').waitFor();
+  await look('roots-update');
+  await page.getByLabel('Apply this list anyway').check(); // It lifts a distrust date.
+  await confirm('Update the public roots', 'Apply');
+  const row = page.getByRole('region', { name: 'Newcomer' });
+  await row.getByText('Awaiting approval').waitFor();
+  await look('trusted-cas');
+  await row.getByRole('button', { name: 'Trust', exact: true }).click();
+  await confirm('Trust this CA', 'Trust');
+  assert.match(await good(run('roots', 'list', '--search', 'Newcomer')), / trusted /);
+
+  await page.getByRole('button', { name: 'Import a CA' }).click();
+  await page
+    .getByRole('dialog')
+    .locator('input[type=file]')
+    .setInputFiles(saved('partner.pem', privateCa.root));
+  await page.getByRole('dialog').locator('button[type=submit]').click();
+  await page.getByRole('dialog').getByRole('button', { name: 'Trust', exact: true }).click();
+  await confirm('Trust this CA', 'Trust');
+  await page.getByRole('dialog').getByText('CA trusted').waitFor();
+  assert.match(await good(run('ca', 'private')), / trusted .*Partner/);
+});
