@@ -49,9 +49,7 @@ function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }
   const isChanged =
     openpgp !== savedKinds.openpgp || KINDS.some((kind) => selectedKinds[kind] !== savedKinds[kind]);
   const copies = keys.filter(({ sealedCopy }) => sealedCopy).length;
-  const singleCopyKeys = keys.filter(
-    ({ tokens, usage, sealedCopy }) => tokens === 1 && !sealedCopy && /encrypt|both/.test(usage),
-  );
+  const singleCopyKeys = keys.filter(({ tokens, usage }) => tokens === 1 && /encrypt|both/.test(usage));
   const unreachableKeys = keys.filter(
     ({ tokens, status, usage }) => tokens === 0 && (status === 'active' || /encrypt|both/.test(usage)),
   );

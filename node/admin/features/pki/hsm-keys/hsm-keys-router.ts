@@ -13,7 +13,6 @@ const choice = z.strictObject({
   reason,
 });
 
-/** Few enough for a slow token to finish within one request. */
 const keyIds = z.array(z.string().max(128)).min(1).max(100);
 const force = z.boolean().default(false);
 const irreversible = change({

@@ -29,7 +29,15 @@ import type { HsmStatus, HsmUse } from '#node/pki/hsm/port.ts';
 import type { KeyAlgorithm, ResidentUse } from '#node/pki/keys/port.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import { type FoundHandles, handleSearch } from './find-handles.ts';
-import { eraseCopies, importKeys, ownerName, planErasure, planImport, sealedCopies } from './import-keys.ts';
+import {
+  eraseCopies,
+  importKeys,
+  isSuperseded,
+  ownerName,
+  planErasure,
+  planImport,
+  sealedCopies,
+} from './import-keys.ts';
 
 export interface ResidentKeyRow {
   readonly keyId: string;
@@ -193,14 +201,10 @@ async function findMissingCapability(deps: ServiceDeps, storageChoice: KeyReside
 }
 
 /** `names` maps the current cluster members to their names. */
-function rowsOf(
-  { facts, status }: OwnKey,
-  names: ReadonlyMap<string, string>,
-  sealedCopy: boolean,
-): ResidentKeyRow[] {
+function rowsOf(key: OwnKey, names: ReadonlyMap<string, string>, sealedCopy: boolean): ResidentKeyRow[] {
+  const { facts, status } = key;
   const { keyId, usage, resident } = facts;
-  // The record that succeeds a renewed OpenPGP key has all its parts.
-  if (!resident || (facts.technology === 'openpgp' && status === 'retired')) return [];
+  if (!resident || isSuperseded(key)) return [];
   const handles = Object.entries(resident).filter(([node]) => names.has(node));
   const gateways = handles.map(([node]) => names.get(node)!).sort();
   const tokens = new Set(handles.map(([, uri]) => uri)).size;

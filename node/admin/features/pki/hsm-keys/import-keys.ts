@@ -78,9 +78,9 @@ function select({ ownKeys }: Models, typed: readonly string[]): OwnKey[] {
   return all.filter((key) => identities.has(identityOf(key)));
 }
 
-/** The successor of such a record has all its secrets. */
-const isSuperseded = ({ facts, status }: OwnKey): boolean =>
-  facts.technology === 'openpgp' && status === 'retired';
+/** The record of a user's OpenPGP key from before a renewal. Its successor has all its parts. */
+export const isSuperseded = ({ facts, status }: OwnKey): boolean =>
+  facts.technology === 'openpgp' && facts.owner.kind === 'person' && status === 'retired';
 
 /** The selected keys that are not in an HSM yet. The root key is moved only if it is named. */
 export async function planImport(
