@@ -1,5 +1,7 @@
 /** All read models of a process, updated together so that they always reflect one log position. */
 
+import { DISCOVERED_DOMAIN, discoveredDomainDecider } from '#domain/pki/discovery/discovered-domain.ts';
+import { DOMAIN_PUBLICATION, domainPublicationDecider } from '#domain/pki/discovery/domain-publication.ts';
 import { ApiTokensProjection } from './api-tokens.ts';
 import { ApprovalsProjection } from './approvals.ts';
 import { AuthoritiesProjection } from './authorities.ts';
@@ -14,6 +16,7 @@ import { DirectoryProjection } from './directory.ts';
 import { DkimProjection } from './dkim.ts';
 import { ErasuresProjection } from './erasures.ts';
 import { ExternalIssuingProjection } from './external-issuing.ts';
+import { CategoryProjection } from './folds.ts';
 import { GatewaysProjection } from './gateways.ts';
 import { NoticesProjection } from './notices.ts';
 import { CustomRolesProjection, OperatorsProjection } from './operators.ts';
@@ -31,6 +34,7 @@ import {
   AlarmChannelsProjection,
   ConnectionPolicyProjection,
   DirectoriesProjection,
+  DiscoverySettingsProjection,
   KeySearchProjection,
   PublicRootsProjection,
   SharedCertificatesProjection,
@@ -41,7 +45,7 @@ import { UpgradeProjection } from './upgrade.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** The snapshot format. Increment it whenever a projection's rows, or a domain state that they hold, change shape. */
-export const READ_MODELS_FORMAT = 37;
+export const READ_MODELS_FORMAT = 38;
 
 interface SavedModels {
   readonly position: bigint;
@@ -73,6 +77,11 @@ export class ReadModels implements Projection<SavedModels> {
   readonly approvals = this.#add(new ApprovalsProjection());
   readonly apiTokens = this.#add(new ApiTokensProjection());
   readonly keySearch = this.#add(new KeySearchProjection());
+  readonly discoverySettings = this.#add(new DiscoverySettingsProjection());
+  readonly discoveredDomains = this.#add(new CategoryProjection(DISCOVERED_DOMAIN, discoveredDomainDecider));
+  readonly domainPublications = this.#add(
+    new CategoryProjection(DOMAIN_PUBLICATION, domainPublicationDecider),
+  );
   readonly sharedCertificates = this.#add(new SharedCertificatesProjection());
   readonly timeStamps = this.#add(new TimeStampsProjection());
   readonly backups = this.#add(new BackupsProjection());

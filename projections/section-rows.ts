@@ -2,7 +2,9 @@
  * The sections of the gateway's state, each as JSON rows. They contain no secrets or password hashes. A `…Mark` field is a
  * short digest that reveals a change, and `place` is a list position or a backup target.
  */
+
 import type { Credentials } from '#domain/admin/operators/credentials.ts';
+import type { DomainKey } from '#domain/pki/discovery/discovered-domain.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { KEY_ROWS } from './key-rows.ts';
 import type { ReadModels } from './read-models.ts';
@@ -261,6 +263,25 @@ export const SECTION_ROWS = {
       by,
       state: status,
     })),
+  domainKeyDiscovery: ({ discoverySettings, domainPublications, discoveredDomains }) => {
+    const idsOf = (keys: readonly DomainKey[]) => keys.map((key) => `${key.technology}/${key.fingerprint}`);
+    return [
+      { id: '*', ...discoverySettings.settings },
+      ...[...domainPublications.byId].map(([domain, { issued, keys, signers }]) => ({
+        id: `published ${domain}`,
+        issuedAtMs: issued * 1000,
+        keys: idsOf(keys),
+        signingKey: signers[0]?.publicKey ?? null,
+      })),
+      ...[...discoveredDomains.byId].map(([domain, { accepted, pending }]) => ({
+        id: `discovered ${domain}`,
+        issuedAtMs: accepted.issued * 1000,
+        keys: idsOf(accepted.keys),
+        signingKey: accepted.signer,
+        pendingSigningKey: pending?.signer ?? null,
+      })),
+    ];
+  },
   keyServers: (models) => {
     const { sources, ...search } = models.keySearch.search;
     return [

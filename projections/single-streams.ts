@@ -27,6 +27,11 @@ import {
   type TimeStampServers,
   timeStampDecider,
 } from '#domain/pki/certificates/time-stamp-servers.ts';
+import {
+  DISCOVERY_SETTINGS_STREAM,
+  type DiscoverySettings,
+  discoverySettingsDecider,
+} from '#domain/pki/discovery/discovery-settings.ts';
 import { KEY_SEARCH_STREAM, type KeySearch, keySearchDecider } from '#domain/pki/partners/key-search.ts';
 import {
   DIRECTORIES_STREAM,
@@ -54,6 +59,17 @@ export class PublicRootsProjection extends StreamProjection<PublicRoots> {
   }
 
   get store(): PublicRoots {
+    return this.state;
+  }
+}
+
+/** The recipients whose domain keys are discovered. */
+export class DiscoverySettingsProjection extends StreamProjection<DiscoverySettings> {
+  constructor() {
+    super(DISCOVERY_SETTINGS_STREAM, discoverySettingsDecider);
+  }
+
+  get settings(): DiscoverySettings {
     return this.state;
   }
 }

@@ -84,6 +84,8 @@ const FORMATS: readonly ReadonlySet<string>[] = [
   forms(
     'OfflineChangesMerged PdfPasswordSet:2 ' +
       'RuleBookDraftSaved:4 RuleBookPublished:4 ' +
+      'DiscoveryConfigured DomainKeyPublished DomainKeyPublicationWithdrawn DomainKeyDiscovered DomainKeyUpdated ' +
+      'DomainKeyWithdrawn DomainKeyChangePending DomainKeyChangeApproved DomainKeyChangeRejected DomainKeyForgotten ' +
       'FailoverDrillFinished ' +
       'PublicRootsConfigured PublicRootsUpdated PublicRootTrusted PublicRootDistrusted ' +
       'PdfPasswordSet:3 ' +

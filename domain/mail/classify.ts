@@ -40,6 +40,7 @@ export interface ClientKeys {
 
 interface EncryptionKeys extends ClientKeys {
   readonly failedLookup?: FailedLookup | undefined;
+  readonly hasOnlyDomainKey?: boolean;
   readonly client?: ClientKeys | undefined;
 }
 
@@ -170,6 +171,7 @@ function recipientFacts(
     ...(r.webmail?.hasAccount && { hasWebmailAccount: true }),
     ...(r.keySearch !== '' && { keySearch: r.keySearch }),
     ...(r.failedLookup && { failedLookups: [r.failedLookup] }),
+    ...(r.hasOnlyDomainKey && { hasOnlyDomainKey: true }),
     form: r.form,
     exactProfile: r.exactProfile,
     ...(r.client && { client: clientFacts(r.client) }),

@@ -129,6 +129,8 @@ export interface FailedLookup {
   readonly methods: readonly SignMethod[];
   /** The server and its error, for the trace. */
   readonly why: string;
+  /** The recipient is known to use a key, so the message is never sent unencrypted. */
+  readonly isKeyKnown?: true;
   /** The administrator allows the rules to send the message unencrypted once it has waited. */
   readonly allowsUnencrypted?: true;
 }
@@ -182,6 +184,8 @@ export interface RecipientFacts {
   /** The results of key server lookups, for the trace; absent if none was queried. */
   readonly keySearch?: Reason;
   readonly failedLookups?: readonly FailedLookup[];
+  /** The only known keys are discovered domain keys, so a personal key is still worth looking up. */
+  readonly hasOnlyDomainKey?: true;
   /** The message format that an operator chose for this partner. If absent, only the rules decide. */
   readonly form?: MailForm | undefined;
   /** The partner's profile, if it allows only S/MIME with specific algorithms. */

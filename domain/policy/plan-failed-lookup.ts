@@ -52,7 +52,7 @@ export function planFailedLookup(
     const isBouncedForIt = plan.end.kind === 'back-to-sender' && withKeys.end.kind !== 'back-to-sender';
     return isBouncedForIt ? { ...waiting, end } : waiting;
   }
-  if (first.allowsUnencrypted)
+  if (first.allowsUnencrypted && !failed.some(({ isKeyKnown }) => isKeyKnown))
     return {
       ...waiting,
       reasons: [...waiting.reasons, reason('step.sentAfterFailedLookup')],

@@ -6,7 +6,7 @@ import type { CompiledRuleSet } from './compile.ts';
 import { directionOf, type MailFacts, type RecipientFacts, type SignMethod } from './facts.ts';
 import { planWithCommands } from './plan-commands.ts';
 
-/** Empty if the recipient has a key of any kind, because that key will be used. */
+/** Empty if the recipient has a personal or assigned key of any kind, because that key will be used. */
 export function requiredKeys(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
@@ -15,8 +15,8 @@ export function requiredKeys(
 ): SignMethod[] {
   const { possible } = recipient;
   if (recipient.comesBack) return []; // The recipient is on this gateway, so no other source would have the keys.
-  if (directionOf(mail.zone, recipient.isOurs) !== 'outgoing' || possible.smime || possible.openpgp)
-    return [];
+  const hasKey = (possible.smime || possible.openpgp) && !recipient.hasOnlyDomainKey;
+  if (directionOf(mail.zone, recipient.isOurs) !== 'outgoing' || hasKey) return [];
   const required = new Set<SignMethod>();
   const recording: RecipientFacts['possible'] = {
     get smime() {

@@ -136,6 +136,11 @@ export const router = createRouter({
     ),
     page('/approvals', () => import('../pages/approvals/approvals-page.tsx'), 'ApprovalsPage'),
     page(
+      '/certificates/discovery',
+      () => import('../pages/certificates/discovery/discovery-page.tsx'),
+      'DiscoveryPage',
+    ),
+    page(
       '/certificates/servers',
       () => import('../pages/certificates/key-servers/key-servers-page.tsx'),
       'KeyServersPage',

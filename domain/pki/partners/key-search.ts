@@ -11,10 +11,13 @@ import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider
 
 export const KEY_SEARCH_STREAM = 'key-search';
 
+/** The name of the built-in source, which no configured source may have. */
+export const DISCOVERY_SOURCE = 'domain key discovery';
+
 const SOURCES_MAX = 20;
 const PATTERNS_MAX = 200;
 
-const patterns = z
+export const addressPatterns = z
   .array(z.string().max(320))
   .max(PATTERNS_MAX)
   .refine((values) => values.length === 0 || addressPatternProblems(values).length === 0, {
@@ -25,7 +28,7 @@ const common = {
   /** A unique name, shown in the message trace and the log. */
   name: z.string().regex(/^[^\p{Cc}\u2028\u2029]{1,60}$/u, 'a single-line name'),
   /** The addresses to look up here. Empty means all. */
-  addresses: patterns.default([]),
+  addresses: addressPatterns.default([]),
   /**
    * Trust keys from this source. Otherwise a certificate needs a path to a trusted CA, and an OpenPGP key needs an
    * operator's trust.
@@ -77,7 +80,7 @@ export const keySearchSchema = z.strictObject({
   /** Queried in order until one finds a key. */
   sources: z.array(keySourceSchema).max(SOURCES_MAX).default([]),
   /** Addresses that are never looked up. */
-  never: patterns.default([]),
+  never: addressPatterns.default([]),
   /** The timeout for one lookup across all sources. */
   waitMs: z.number().int().min(1000).max(60_000).default(10_000),
 });
@@ -99,7 +102,7 @@ export const keySearchDecider: Decider<SetKeySearch, KeySearchSet, KeySearch, Ke
     const parsed = keySearchSchema.safeParse(command.search);
     if (!parsed.success) return refuse('malformed');
     const search = parsed.data;
-    const names = search.sources.map(({ name }) => name.toLowerCase());
+    const names = [DISCOVERY_SOURCE, ...search.sources.map(({ name }) => name.toLowerCase())];
     if (new Set(names).size < names.length) return refuse('two-of-one-name');
     if (JSON.stringify(search) === JSON.stringify(before)) return accept();
     return accept({ type: 'KeySearchSet', search, at: command.at });
@@ -132,5 +135,5 @@ export function sourcesFor(
   );
 }
 
-const matchesAny = (list: readonly string[], address: string): boolean =>
+export const matchesAny = (list: readonly string[], address: string): boolean =>
   list.length > 0 && compilePatterns(list, 'address')(address);

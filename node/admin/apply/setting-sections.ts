@@ -9,6 +9,7 @@ import {
 } from '#domain/partners/notices/notice-template.ts';
 import { pdfPolicyDecider, pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
+import { discoverySettingsSchema } from '#domain/pki/discovery/discovery-settings.ts';
 import { EVERY_DOMAIN } from '#domain/pki/partners/first-use.ts';
 import type { Api, Input } from '#node/admin/client/api.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
@@ -85,6 +86,13 @@ function domainSetting<Value>({ name, schema, set, remove, current, check }: Dom
     },
   };
 }
+
+const domainKeyDiscovery = setting({
+  name: 'domainKeyDiscovery',
+  schema: discoverySettingsSchema,
+  current: async (api) => (await api.discovery.state.query()).settings,
+  set: (api, settings, reason) => api.discovery.configure.mutate({ settings, reason }),
+});
 
 const webmailPolicy = setting({
   name: 'webmailPolicy',
@@ -262,6 +270,7 @@ const trustOnFirstUse: Section = {
 
 /** The webmail policy comes first, because the PDF policy may need its URL. */
 export const SETTING_SECTIONS: readonly Section[] = [
+  domainKeyDiscovery,
   webmailPolicy,
   pdfPolicy,
   pdfTemplates,

@@ -185,6 +185,12 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
       example: 'key-servers add wkd --reason "find OpenPGP keys"',
       load: () => import('./commands/key-servers.ts'),
     },
+    discovery: {
+      summary: 'Domain key discovery',
+      default: 'list',
+      example: 'discovery publish example.org --reason "encrypt with partner gateways"',
+      load: () => import('./commands/discovery.ts'),
+    },
     timestamps: {
       summary: 'Time-stamping servers',
       default: 'list',

@@ -27,6 +27,7 @@ import { authoritiesRouter } from '#node/admin/features/pki/authorities/authorit
 import { issuanceRouter } from '#node/admin/features/pki/authorities/issuance-router.ts';
 import { issuersRouter } from '#node/admin/features/pki/authorities/issuers-router.ts';
 import { certificatesRouter } from '#node/admin/features/pki/certificates/certificates-router.ts';
+import { discoveryRouter } from '#node/admin/features/pki/discovery/discovery-router.ts';
 import { domainKeysRouter } from '#node/admin/features/pki/domain-keys/domain-keys-router.ts';
 import { hsmKeysRouter } from '#node/admin/features/pki/hsm-keys/hsm-keys-router.ts';
 import { importsRouter } from '#node/admin/features/pki/imports/imports-router.ts';
@@ -68,6 +69,7 @@ export const adminRouter = router({
   tlsOut: tlsOutRouter,
   certificates: certificatesRouter,
   domainKeys: domainKeysRouter,
+  discovery: discoveryRouter,
   approvals: approvalsRouter,
   imports: importsRouter,
   keySearch: keySearchRouter,

@@ -4,6 +4,7 @@ import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import { recordWaitingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 import { checkpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
 import { digestJob } from '#node/admin/features/mail/queue/quarantine-digest.ts';
+import { publicationUpdater } from '#node/admin/features/pki/discovery/publish-statement.ts';
 import { hsmHandlesJob } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { publishDue } from '#node/admin/features/policy/rules/policy-service.ts';
 import { rememberEndpoints } from '#node/admin/features/system/endpoints/known-gateways.ts';
@@ -55,6 +56,11 @@ export function adminJobs(
       intervalMs: 10 * SECOND_MS,
       runAtStart: true,
       run: () => finishErasures({ ...deps, authority }, leader('erasures')),
+    },
+    {
+      name: 'update domain key statements',
+      ...FREQUENT_JOB,
+      run: publicationUpdater({ ...deps, authority }, leader('domain-keys')),
     },
     {
       name: 'record exports',

@@ -45,6 +45,8 @@ import { authoritiesService } from '#node/admin/features/pki/authorities/authori
 import { issuanceService } from '#node/admin/features/pki/authorities/issuance-service.ts';
 import { issuersService } from '#node/admin/features/pki/authorities/issuers-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { discoveryAlerts } from '#node/admin/features/pki/discovery/discovery-alerts.ts';
+import { discoveryService } from '#node/admin/features/pki/discovery/discovery-service.ts';
 import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { hsmKeysService } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
 import { importsService } from '#node/admin/features/pki/imports/imports-service.ts';
@@ -172,6 +174,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     checkpointStamps: checkpointStampAlerts(models),
     channels: channelAlerts(deps),
     backup: backupAlerts(deps),
+    discovery: discoveryAlerts(deps),
     signIn: breakGlassAlerts(deps),
     system: systemAlerts(deps),
     serverCertificates: tls.alerts,
@@ -212,6 +215,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     webmail: webmailService({ ...deps, traces: trace }),
     notices: noticesService(deps),
     domainKeys: domainKeysService({ ...deps, authority }),
+    discovery: discoveryService({ ...deps, authority }),
     residentKeys: hsmKeysService(deps),
     timeStamps: timeStampsService({ ...deps, validator }),
     backups: backupService(deps, () => status.status()),

@@ -39,6 +39,7 @@ import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { startCertificateJobs } from '#node/pki/ca/certificate-jobs.ts';
 import { startExternalEnrolment } from '#node/pki/ca/external-enrolment-job.ts';
 import { startResponderCertificates, startServerCertificates } from '#node/pki/ca/process-certificates.ts';
+import { withDomainKeyDiscovery } from '#node/pki/discovery/discovering-search.ts';
 import { partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { keyProvisioner } from '#node/pki/keyring/provision-keys.ts';
 import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
@@ -198,6 +199,7 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
     process.exit(1); // The supervisor restarts the process; messages stay in the spool.
   });
   const state = pipelineStateWriter(layout);
+  const search = partnerKeySearch({ models, fetch, keys, nowMs });
   const authorities = shutdown.add(watchAuthorities(layout, nowMs));
   return {
     ...{ settings, layout, log, node, hostname, nowMs, models, feed, state },
@@ -207,7 +209,7 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
     clock: watchClock(layout, log),
     finish: systemMailSigner(models, { keys, hostname, scratch: layout.scratch }),
     validator: certificateValidator(models, validate, nowMs, authorities.untrusted),
-    search: partnerKeySearch({ models, fetch, keys, nowMs }),
+    search: withDomainKeyDiscovery(search, { models, feed, ledger, fetch, node, nowMs }),
     directory: createDirectoryCache({ models, fetch, keys, nowMs }),
   };
 }

@@ -4,6 +4,7 @@
  * HTTPS serves everything. The separate plain HTTP port serves only what is signed or customarily fetched without TLS:
  * CRLs, CA certificates, OCSP, HKP and ACME challenges.
  */
+
 import type { Server as HttpsServer } from 'node:https';
 import type { FastifyInstance } from 'fastify';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
@@ -14,6 +15,7 @@ import { createPublicApp } from '../page-kit/app.ts';
 import type { KeySource } from './lookup/rate-limit.ts';
 import { sendNotFound, sendText } from './responses.ts';
 import { type ChallengeLookup, serveChallenges } from './serve-challenges.ts';
+import { serveDomainKey } from './serve-domain-key.ts';
 import { serveHkp } from './serve-hkp.ts';
 import { type OcspSource, serveOcsp } from './serve-ocsp.ts';
 import { servePage } from './serve-page.ts';
@@ -85,6 +87,7 @@ export async function startServer(
 
   const app = httpApp(deps, certificate !== null || behindTls, certificate);
   serveWkd(app, deps);
+  serveDomainKey(app, deps);
   servePage(app, deps, authorities);
   const plain = httpPort === undefined ? null : httpApp(deps, false, null);
   if (plain) serveChallenges(plain, deps.findChallenge);

@@ -163,13 +163,18 @@ const OPENPGPKEY = 61;
 const SMIMEA = 53;
 const NAME_OCTETS = 28; // RFC 7929 §3, RFC 8162 §3: a label has at most 63 characters.
 
-async function queryDane({ fetch, address, timeoutMs }: LookupRequest): Promise<LookupResult> {
+/** The DNS name of an address's SMIMEA or OPENPGPKEY records. */
+export function daneName(address: string, technology: 'smime' | 'openpgp'): string {
   const { local, domain } = splitAddress(address);
   // The RFCs preserve case, but in practice records are published for lower-case names.
   const name = hash('sha256', local.toLowerCase(), 'buffer').subarray(0, NAME_OCTETS).toString('hex');
-  const send = (type: number, label: string): Promise<DnsResult> =>
-    fetch.askDns({ type, name: `${name}.${label}.${domain}`, timeoutMs });
-  const [openPgp, smime] = await Promise.all([send(OPENPGPKEY, '_openpgpkey'), send(SMIMEA, '_smimecert')]);
+  return `${name}.${technology === 'smime' ? '_smimecert' : '_openpgpkey'}.${domain}`;
+}
+
+export async function queryDane({ fetch, address, timeoutMs }: LookupRequest): Promise<LookupResult> {
+  const send = (type: number, technology: 'smime' | 'openpgp'): Promise<DnsResult> =>
+    fetch.askDns({ type, name: daneName(address, technology), timeoutMs });
+  const [openPgp, smime] = await Promise.all([send(OPENPGPKEY, 'openpgp'), send(SMIMEA, 'smime')]);
   const records = [openPgp, smime].map(validated);
   const failure = [openPgp, smime].find((response) => response.kind !== 'ok');
   if (failure && records.every((list) => list.length === 0)) return failed(failure);

@@ -26,7 +26,7 @@ export interface DnsRecord {
 
 /** `signed`: the zone with these records is signed, and the resolver knows its key. `wrongly`: it knows a different key. */
 export async function startResolver(
-  zones: readonly { zone: string; signed: boolean | 'wrongly'; records: readonly DnsRecord[] }[],
+  zones: readonly { zone: string; signed: boolean | 'wrongly'; records: readonly (DnsRecord | string)[] }[],
 ): Promise<Resolver> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-resolver-'));
   const port = await freePort();
@@ -48,7 +48,9 @@ export async function startResolver(
   const control = ['remote-control:', '  control-enable: yes', `  control-interface: "${folder}/control"`];
   const parts: string[] = [];
   for (const { zone, signed, records } of zones) {
-    const lines = records.map(({ name, type, data }) => {
+    const lines = records.map((record) => {
+      if (typeof record === 'string') return record; // A line of a zone file.
+      const { name, type, data } = record;
       return `${name}.${zone}. 3600 IN TYPE${type} \\# ${data.length} ${Buffer.from(data).toString('hex')}`;
     });
     const head = `${zone}. 3600 IN SOA ns.${zone}. admin.${zone}. 1 3600 600 86400 60\n${zone}. 3600 IN NS ns.${zone}.\nns.${zone}. 3600 IN A 127.0.0.1\n`;

@@ -142,6 +142,7 @@ async function changeSettings(hands: Hands, certificate: string): Promise<void> 
     `certs distrust ${certificate}`,
     'certs owner-notices no',
     `keys create ${ALICE} --technology openpgp`,
+    'discovery on --except private.example',
     `key-servers add ldap ldap://127.0.0.1:${port} --name partner`,
     `authorities connect town.example https://127.0.0.1:${port}/.well-known/est`,
     'profiles set example.org --days 400 --key p-256',

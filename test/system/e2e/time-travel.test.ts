@@ -107,7 +107,7 @@ describe('a past moment, by API and command line', () => {
     const sections =
       `organisations mailDomains people directory directories deputies certificates keys operators consent pdfPairs authorities pdfSettings
       webmailServers webmailSettings noticeTexts publicRoots timeStampServers externalIssuers cloudServers devices dkim receiveLimits rules
-      keyServers settings roles tokens alarmChannels erasures signIn approvals partnerKeys webmailAccounts`.split(
+      keyServers domainKeyDiscovery settings roles tokens alarmChannels erasures signIn approvals partnerKeys webmailAccounts`.split(
         /\s+/,
       );
     assert.deepEqual(

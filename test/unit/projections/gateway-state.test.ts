@@ -502,7 +502,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 37, shape: '473563a0ee765c111166ea5796349cd7e0df2e9c9bfb9f1a1bb70cde686dcc41' },
+      { format: 38, shape: '8b99d9f1ba4cb3e8d8574eb756402c7c3ca39f1449d9e5fff1b40bbd47413d49' },
     );
   });
 });

@@ -7,6 +7,7 @@ const TABS: readonly PageTab[] = [
   { to: '/certificates/trusted', name: 'trusted', needs: 'publicRoots.list' },
   { to: '/certificates/ending', name: 'ending', needs: 'certificates.endings' },
   { to: '/certificates/servers', name: 'servers', needs: 'keySearch.state' },
+  { to: '/certificates/discovery', name: 'discovery', needs: 'discovery.state' },
   { to: '/certificates/authorities', name: 'authorities', needs: 'authorities.list' },
   { to: '/certificates/time-stamps', name: 'timeStamps', needs: 'timeStamps.servers' },
 ];

@@ -57,6 +57,7 @@ const SECTIONS: Readonly<Record<StateSection, readonly [title: string, fields: s
   rules: ['individual rules', 'id'],
   ruleBooks: ['lists, commands and drafts of rule sets', 'id draftSavedAtMs'],
   approvals: ['approval requests', 'id act by state'],
+  domainKeyDiscovery: ['domain key discovery', 'id enabled keys'],
   keyServers: ['key servers', 'id place kind server'],
   gateways: ['cluster members', 'id role site'],
   settings: ['other settings', ''],

@@ -115,6 +115,8 @@ const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
     'not-allowed',
     'With AES-128, PDF readers use only the first 32 characters of a password. Choose fewer bits.',
   ],
+  'no-pending-change': ['unknown', 'This signing key is not pending review for this domain.'],
+  'publication-changed': ['conflict', 'The statement has changed in the meantime. Try again.'],
   'two-of-one-name': ['conflict', 'Two entries have the same name. Give each a unique name.'],
   'another-replacement': ['conflict', 'Another member is being replaced. Finish or cancel that first.'],
   'another-upgrade': ['conflict', 'An upgrade is in progress or has stopped. Finish or cancel it first.'],

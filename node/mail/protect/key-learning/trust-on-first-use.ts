@@ -14,6 +14,7 @@ import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
 import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { FirstUseOffer } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import { discoveredDomainOf } from '#node/pki/keyring/discovered-keys.ts';
 import {
   certificateFor,
   type EncryptionValidator,
@@ -178,6 +179,7 @@ async function obstacleTo(
   const certificate = await certificateFor(models, address, validator, nowMs());
   if (certificate.found || certificate.unchecked || (await openPgpKeyFor(models, address, nowMs())).found)
     return 'has-key';
+  if (discoveredDomainOf(models, address)?.accepted.keys.length) return 'has-key';
   if (earlier.length > 0) return 'changed';
   return hasPassword(models, new Set(names.map(addressKey))) ? 'has-password' : null;
 }

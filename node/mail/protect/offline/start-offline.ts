@@ -1,4 +1,5 @@
 /** Wires offline operation into `protect`. */
+
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { closePdfMailbox } from '#node/partners/webmail-accounts/mailbox-record.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -7,6 +8,7 @@ import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { forkingLedger } from './forking-ledger.ts';
+import { domainKeyMergeRule } from './merge-domain-keys.ts';
 import { keyMergeRule } from './merge-keys.ts';
 import { partnerKeyMergeRule } from './merge-partner-keys.ts';
 import { pdfMergeRule } from './merge-pdf.ts';
@@ -27,6 +29,7 @@ export async function followLog(
   const rules = [
     keyMergeRule(ports),
     partnerKeyMergeRule,
+    domainKeyMergeRule,
     webmailMergeRule(ports),
     pdfMergeRule({ ledger, closeMailbox: (pair, password) => closePdfMailbox(ports, pair, password) }),
   ];

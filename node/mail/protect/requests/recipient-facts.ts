@@ -7,7 +7,7 @@ import { type PdfFacts, pdfFactsOf } from '#domain/partners/pdf/pdf-facts.ts';
 import { webmailFactsOf } from '#domain/partners/webmail/webmail-facts.ts';
 import { capabilitiesInUse, exactProfile, type ProfileName } from '#domain/pki/partners/partner.ts';
 import { type FailedLookup, UNLISTED } from '#domain/policy/facts.ts';
-import { reason } from '#domain/policy/reasons.ts';
+import { joinReasons, reason } from '#domain/policy/reasons.ts';
 import { type DeputyState, readersFor } from '#domain/users/deputy.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import type { AlgorithmIdentifier } from '#node/formats/crypto/asn1/algorithm-identifier.ts';
@@ -16,6 +16,7 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { languageOf, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { clientKeysOf } from '#node/pki/keyring/client-keys.ts';
+import { type DiscoveredKeys, discoveredKeysFor } from '#node/pki/keyring/discovered-keys.ts';
 import {
   certificateFor,
   type EncryptionValidator,
@@ -35,7 +36,7 @@ interface RecipientPorts extends Pick<ProtectContext, 'models' | 'nowMs' | 'cloc
   readonly search: Pick<PartnerKeySearch, 'summaryFor'>;
 }
 
-/** The keys to encrypt to. */
+/** The personal or assigned keys to encrypt to. */
 export const partnerKeysOf = async (
   { models, validator }: Pick<RecipientPorts, 'models' | 'validator'>,
   address: string,
@@ -44,6 +45,29 @@ export const partnerKeysOf = async (
   certificate: await certificateFor(models, address, validator, nowMs),
   openPgp: await openPgpKeyFor(models, address, nowMs),
 });
+
+/** Falls back to discovered domain keys, unless the recipient has another key or may have one. */
+async function encryptionKeysOf(
+  ports: Pick<RecipientPorts, 'models' | 'validator'>,
+  address: string,
+  nowMs: number,
+): Promise<EncryptionKeys & { readonly discovered?: DiscoveredKeys }> {
+  const own = await partnerKeysOf(ports, address, nowMs);
+  const { certificate, openPgp } = own;
+  const discovered =
+    certificate.found || openPgp.found ? null : discoveredKeysFor(ports.models, address, nowMs);
+  if (!discovered) return own;
+  if (certificate.unchecked) {
+    const isKeyKnown = Boolean(discovered.smime ?? discovered.openpgp ?? discovered.unusable);
+    const unchecked = { ...certificate.unchecked, ...(isKeyKnown && { isKeyKnown }) };
+    return { certificate: { ...certificate, unchecked }, openPgp };
+  }
+  return {
+    certificate: discovered.smime ? { found: discovered.smime, why: '' } : certificate,
+    openPgp: discovered.openpgp ? { found: discovered.openpgp, why: '' } : openPgp,
+    discovered,
+  };
+}
 
 export async function recipientKeys(
   ports: RecipientPorts,
@@ -57,9 +81,11 @@ export async function recipientKeys(
   const strictProfile = names
     .map((name) => exactProfile(models.partners.inForce(name)))
     .find((item) => item !== null);
-  const found = await partnerKeysOf(ports, address, nowMs);
+  const { discovered, ...found } = await encryptionKeysOf(ports, address, nowMs);
   const { certificate, openPgp } = strictProfile ? restrictToProfile(found, strictProfile) : found;
-  const failedLookup = (await keysInDoubt(ports, address, found)) ?? certificate.unchecked;
+  const failedLookup =
+    discovered?.unusable ?? (await keysInDoubt(ports, address, found)) ?? certificate.unchecked;
+  const searched = ports.search.summaryFor(address);
   const isOurs = scope.isOurs(address);
   const language = languageOf(models, address);
   return {
@@ -75,12 +101,13 @@ export async function recipientKeys(
     certificate: certificate.found,
     whyNoCertificate: certificate.why,
     ...(failedLookup && { failedLookup }),
+    ...(discovered && { hasOnlyDomainKey: true }),
     capabilities: names.map((name) => capabilitiesOf(models, name)).find((known) => known !== null) ?? null,
     form: names.map((name) => models.partners.inForce(name).form).find((known) => known !== undefined),
     openPgpKey: openPgp.found,
     whyNoOpenPgpKey: openPgp.why,
     ...(isOurs && { client: await clientKeys(ports, address, nowMs) }),
-    keySearch: ports.search.summaryFor(address),
+    keySearch: discovered ? joinReasons([searched, discovered.origin].filter(Boolean)) : searched,
     // `name+tag@` is the same user, so the keys of both names may decrypt.
     decryptCertificates: names.flatMap((name) => decryptCertificates(models, name)),
     decryptOpenPgp: names.flatMap((name) => decryptOpenPgpKeys(models, name)),

@@ -12,6 +12,7 @@ import { cloudRoutingOf, isUserOfCloud, organisationOfCloud } from '#node/mail/p
 import { languageOf, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { FirstUseOffer, FoundKeys } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
+import { discoveredDomainOf } from '#node/pki/keyring/discovered-keys.ts';
 import { keysToSend } from '#node/pki/keyring/keys-to-send.ts';
 import { openPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
 import { existingOpenPgpKey, type ProvisionKeys, signingKeysOf } from '#node/pki/keyring/signing-keys.ts';
@@ -104,7 +105,8 @@ export function createRequestHandler(
       const { sources: all, waitMs } = ports.models.keySearch.search;
       const sources = ports.search.sourcesFor(address, methods);
       const hasKey =
-        all.length > 0 && sources.length === 0 && (await availableMethods(ports, address)).length > 0;
+        discoveredDomainOf(ports.models, address) !== null ||
+        (all.length > 0 && sources.length === 0 && (await availableMethods(ports, address)).length > 0);
       return { sources, waitMs, hasKey };
     },
     askKeySource: ({ source, address, withinMs }) => ports.search.ask(source, address, withinMs),

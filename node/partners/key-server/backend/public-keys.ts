@@ -17,6 +17,7 @@ import type {
 } from '#node/partners/key-server/lookup/port.ts';
 import { brandingOfDomain } from '#node/partners/page-kit/branding.ts';
 import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { documentOf } from '#node/pki/discovery/locations.ts';
 import { ownCertificate } from '#node/pki/keyring/own-keys.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { EnrolledPerson } from '#projections/people.ts';
@@ -116,6 +117,10 @@ export function publicKeys(models: ReadModels, nowMs: () => number): PublicKeysP
     async isPublished({ domain }) {
       const canonical = canonicalDomain(domain);
       return canonical !== null && isPublished(models, `@${canonical}`);
+    },
+    async domainKeyDocument({ domain }) {
+      const publication = models.domainPublications.stateOf(canonicalDomain(domain) ?? '');
+      return publication && documentOf(publication);
     },
     async branding({ host, language }) {
       const labels = (canonicalDomain(host) ?? '').split('.');

@@ -21,6 +21,7 @@ const REQUESTS = {
   ofWebKeyName: z.strictObject({ domain, name: z.string().regex(/^[a-z0-9]{32}$/) }),
   ofKey: z.strictObject({ id: z.string().regex(/^(?:[0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/) }),
   isPublished: z.strictObject({ domain }),
+  domainKeyDocument: z.strictObject({ domain }),
   branding: z.strictObject({ host: domain, language: z.enum(LANGUAGES) }),
   authorities: z.strictObject({ known: z.number().nullable() }),
   keyAuthorization: z.strictObject({ token: z.string().regex(CHALLENGE_TOKEN) }),

@@ -13,6 +13,7 @@ export function publicKeysClient({
     ofWebKeyName: (request) => ipc.call('ofWebKeyName', request),
     ofKey: (request) => ipc.call('ofKey', request),
     isPublished: (request) => ipc.call('isPublished', request),
+    domainKeyDocument: (request) => ipc.call('domainKeyDocument', request),
     branding: (request) => ipc.call('branding', request),
     authorities: (request) => ipc.call('authorities', request),
     keyAuthorization: (request) => ipc.call('keyAuthorization', request),

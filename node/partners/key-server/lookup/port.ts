@@ -78,6 +78,8 @@ export interface PublicKeysPort {
   ofKey(request: { id: string }): Promise<PublishedKey | null>;
   /** Whether this mail domain's users are published. */
   isPublished(request: { domain: string }): Promise<boolean>;
+  /** The domain's signed statement with its domain keys, or null if it has never published them. */
+  domainKeyDocument(request: { domain: string }): Promise<string | null>;
   /** The branding of the published mail domain that this host name belongs to, or null. */
   branding(request: { host: string; language: Language }): Promise<Branding | null>;
   /** Our CAs with their CRLs, or null if they are unchanged since revision `known`. */

@@ -91,6 +91,16 @@ describe('after a failed lookup, a message', () => {
     assert.match(plan.reasons.map(formatReason).join(), /sent unencrypted after a failed lookup/);
   });
 
+  it('is never sent unencrypted if the recipient is known to use a key', () => {
+    const allowed = { ...failure, allowsUnencrypted: true } as const;
+    const known: RecipientFacts = { ...keyless, failedLookups: [allowed, { ...allowed, isKeyKnown: true }] };
+    const plan = planOf([rule([encrypt('clear', 'smime')])], known);
+    assert.deepEqual(
+      [plan.awaitsLookup !== undefined, plan.copies, plan.end.kind],
+      [true, [], 'back-to-sender'],
+    );
+  });
+
   it('does not wait if the key would change nothing, or another key protects as well', () => {
     assert.equal(planOf([rule([{ do: 'nothing' }])], failed).awaitsLookup, undefined);
     assert.equal(planOf([rule([encrypt('clear', 'openpgp')])], failed).awaitsLookup, undefined);

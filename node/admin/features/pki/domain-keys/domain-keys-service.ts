@@ -3,7 +3,7 @@ import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
 import { createKeys, renewOwnKey } from '#node/admin/features/pki/certificates/create-keys.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
-import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -57,6 +57,8 @@ export function domainKeysService(deps: ServiceDeps & { readonly authority: Cert
     },
     /** Stops signing with the domain's keys and distributing them. Mail encrypted to them is still decrypted. */
     async retire({ domain }: { domain: string }, by: Actor) {
+      if (models.domainPublications.stateOf(domainOf(domain))?.keys.length)
+        throw new AdminRefusal('not-allowed', 'These keys are published for discovery. Withdraw them first.');
       const stream = personStream(domainKeysAddress(domainOf(domain)));
       await perform(deps, personDecider, stream, { type: 'RemovePerson' }, by);
     },

@@ -6,6 +6,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
 import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requests/request-handlers.ts';
 import { type PoolOptions, workerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { discoverySources } from '#node/pki/discovery/discovering-search.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CandidateRuleSet, DryRunRequest, DryRunResult } from './dry-run-message.ts';
 import type { DryRunFile, DryRunMail } from './policy-types.ts';
@@ -80,9 +81,12 @@ export function dryRunLookups(
 }
 
 /** A key search that names the sources it would query, without querying them. */
-export function offlineKeySearch({ keySearch }: Pick<ReadModels, 'keySearch'>): HandlerPorts['search'] {
+export function offlineKeySearch(models: ReadModels): HandlerPorts['search'] {
   return {
-    sourcesFor: (address, methods) => sourcesFor(keySearch.search, address, methods).map(({ name }) => name),
+    sourcesFor: (address, methods) => [
+      ...sourcesFor(models.keySearch.search, address, methods).map(({ name }) => name),
+      ...discoverySources(models, address),
+    ],
     ask: async () => ({ kind: 'refused', why: 'a dry run asks nobody' }),
     used: () => {},
     summaryFor: () => '',

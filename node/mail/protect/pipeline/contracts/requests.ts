@@ -90,6 +90,8 @@ export interface RecipientKeys {
   readonly whyNoCertificate: Reason;
   /** Set if a certificate may be usable but could not be validated. */
   readonly failedLookup?: FailedLookup | undefined;
+  /** `certificate` and `openPgpKey` are discovered domain keys. */
+  readonly hasOnlyDomainKey?: boolean;
   /** The algorithms that the recipient's client supports, as announced or set by an operator; null if unknown. */
   readonly capabilities: readonly AlgorithmIdentifier[] | null;
   /** The message format that an operator set for this recipient. */

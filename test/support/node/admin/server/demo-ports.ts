@@ -40,6 +40,7 @@ import { demoDecisions } from './demo-decisions.ts';
 import { demoDevices } from './demo-devices.ts';
 import { demoDirectories } from './demo-directories.ts';
 import { demoDirectory } from './demo-directory.ts';
+import { demoDiscovery } from './demo-discovery.ts';
 import { demoDkim } from './demo-dkim.ts';
 import { demoDrill } from './demo-drill.ts';
 import { demoEndpoints } from './demo-endpoints.ts';
@@ -700,6 +701,7 @@ export function demoPorts(state: DemoState): AdminServices {
       },
     },
     keySearch: demoKeySearch(done),
+    discovery: demoDiscovery(done),
     tlsOut: demoTlsOut,
     ...demoCloud(done),
     devices: demoDevices(done),

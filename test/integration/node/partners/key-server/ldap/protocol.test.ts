@@ -36,6 +36,7 @@ const keys: PublicKeysPort = {
   ofWebKeyName: async () => null,
   ofKey: async () => null,
   isPublished: async () => true,
+  domainKeyDocument: async () => null,
   branding: async () => null,
   authorities: async () => null,
 };

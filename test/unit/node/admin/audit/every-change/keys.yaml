@@ -127,6 +127,26 @@ reach/y.example:
   - TagMarkChosen: { target: y.example, mark: "-" }
   - FirstUseChosen: { target: y.example, enabled: true }
   - KeyUnassigned: { target: y.example, key: smime/aa }
+discovery-settings:
+  - DiscoveryConfigured: { settings: { enabled: true, only: [], except: [y.example] } }
+domain-publication/x.example:
+  - DomainKeyPublished:
+      publication:
+        text: v=MDK1
+        issued: 1
+        keys: &domainKeys [{ technology: smime, fingerprint: aa, bytes: AA, expiresAt: 1 }]
+        signers: [{ keyId: k, publicKey: a1 }]
+  - DomainKeyPublicationWithdrawn: { publication: { text: v=MDK1, issued: 2, keys: [], signers: [] } }
+discovered-domain/y.example:
+  - DomainKeyDiscovered:
+      statement: &statement { issued: 1, signer: a1, endorsers: [], via: https, keys: *domainKeys }
+  - DomainKeyUpdated: { statement: { <<: *statement, issued: 2 } }
+  - DomainKeyWithdrawn: { statement: { <<: *statement, issued: 3, keys: [] } }
+  - DomainKeyChangePending: { statement: { <<: *statement, issued: 4, signer: b2 } }
+  - DomainKeyChangeRejected: { signer: b2 }
+  - DomainKeyChangePending: { statement: { <<: *statement, issued: 5, signer: c3 } }
+  - DomainKeyChangeApproved: { signer: c3 }
+  - DomainKeyForgotten: {}
 key-search:
   - KeySearchSet:
       {

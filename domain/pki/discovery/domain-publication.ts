@@ -1,0 +1,46 @@
+/** Stream `domain-publication/<domain>`: the statement that one of our mail domains publishes, and its signing keys. */
+import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
+import type { DomainKey } from './discovered-domain.ts';
+
+export const DOMAIN_PUBLICATION = 'domain-publication';
+export const domainPublicationStream = (domain: string): string => `${DOMAIN_PUBLICATION}/${domain}`;
+
+export interface StatementSigner {
+  readonly keyId: string;
+  /** The raw Ed25519 public key, in hex. */
+  readonly publicKey: string;
+}
+
+export interface DomainPublication {
+  /** The signed statement. */
+  readonly text: string;
+  readonly issued: number;
+  /** Empty after a withdrawal. */
+  readonly keys: readonly DomainKey[];
+  /** The current one first. */
+  readonly signers: readonly StatementSigner[];
+}
+
+/** `follows` is the `issued` of the statement that this one was made to replace, or 0. */
+type Publish = Timed<{ type: 'PublishStatement'; publication: DomainPublication; follows: number }>;
+type Published = Timed<{
+  type: 'DomainKeyPublished' | 'DomainKeyPublicationWithdrawn';
+  publication: DomainPublication;
+}>;
+
+export const domainPublicationDecider: Decider<
+  Publish,
+  Published,
+  DomainPublication | null,
+  'publication-changed'
+> = {
+  zero: null,
+  schemas: { DomainKeyPublished: 1, DomainKeyPublicationWithdrawn: 1 },
+  decide({ publication, follows, at }, current) {
+    // Otherwise a renewal that was already under way could undo a withdrawal.
+    if (follows !== (current?.issued ?? 0)) return refuse('publication-changed');
+    const type = publication.keys.length > 0 ? 'DomainKeyPublished' : 'DomainKeyPublicationWithdrawn';
+    return accept({ type, publication, at });
+  },
+  evolve: (_, { publication }) => publication,
+};

@@ -1,0 +1,49 @@
+/** Procedures for domain key discovery. */
+import { z } from 'zod';
+import { discoverySettingsSchema } from '#domain/pki/discovery/discovery-settings.ts';
+import {
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+
+const domain = line(253).min(3);
+const signingKey = z.string().regex(/^[0-9a-f]{64}$/, '64 lower-case hex digits');
+const ACCESS = { access: 'certificates', scope: 'gateway', discloses: 'nothing' } as const;
+
+export const discoveryRouter = router({
+  state: read({ ...ACCESS, past: true }).query(({ ctx }) => ctx.services.discovery.state()),
+
+  configure: change(ACCESS)
+    .input(z.strictObject({ settings: discoverySettingsSchema, reason }))
+    .mutation(forwardTo((services) => services.discovery.configure)),
+
+  publish: change(ACCESS)
+    .input(z.strictObject({ domain, newSigningKey: z.boolean().default(false), reason }))
+    .mutation(forwardTo((services) => services.discovery.publish)),
+
+  withdraw: change(ACCESS)
+    .input(z.strictObject({ domain, reason }))
+    .mutation(forwardTo((services) => services.discovery.withdraw)),
+
+  /** Changes nothing, but is a mutation because it queries other servers. */
+  check: change(ACCESS)
+    .input(z.strictObject({ domain }))
+    .mutation(({ ctx, input }) => ctx.services.discovery.check(input)),
+
+  lookUp: change(ACCESS)
+    .input(z.strictObject({ domain, reason: optionalReason }))
+    .mutation(forwardTo((services) => services.discovery.lookUp)),
+
+  review: change(ACCESS)
+    .input(z.strictObject({ domain, signingKey, approve: z.boolean(), reason }))
+    .mutation(forwardTo((services) => services.discovery.review)),
+
+  forget: change(ACCESS)
+    .input(z.strictObject({ domain, reason }))
+    .mutation(forwardTo((services) => services.discovery.forget)),
+});

@@ -1,0 +1,124 @@
+/**
+ * Adds domain key discovery to the key search, as its last source. A domain is looked up when a message needs it, at
+ * most once an hour. Its keys are recorded here, so the search itself returns none.
+ */
+import { randomUUID } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
+import { domainOf } from '#domain/formats/address/address.ts';
+import type { Message } from '#domain/kernel/text/message.ts';
+import { HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { DISCOVERY_SOURCE, matchesAny } from '#domain/pki/partners/key-search.ts';
+import { joinReasons, reason } from '#domain/policy/reasons.ts';
+import { type LookupResult, NOT_FOUND } from '#node/pki/key-search/lookup-result.ts';
+import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
+import { discoveredDomainOf, isDiscoverable } from '#node/pki/keyring/discovered-keys.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { within } from '#node/platform/fetch/within.ts';
+import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import { lookUpDomain } from './look-up-domain.ts';
+import { type RecordPorts, recordLookup } from './record-lookup.ts';
+
+const DOMAINS_MAX = 50_000;
+/** A message whose domain key is known waits only briefly for news of it. */
+const REFRESH_WAIT_MS = 3000;
+
+interface Ports extends RecordPorts {
+  readonly fetch: FetchPort;
+  readonly node: string;
+  readonly nowMs: () => number;
+}
+
+interface Lookup {
+  untilMs: number;
+  /** The state of the domain when the lookup ended. If an operator has since forgotten it, it is looked up again. */
+  wasKnown: boolean;
+  /** Resolves to the reason for a failure, or to null. */
+  readonly failure: Promise<string | null>;
+  state: 'running' | 'failed' | 'done';
+  /** For the message trace; null if the domain's statement was found. */
+  summary: Message | null;
+}
+
+/** The name of this source, if it may be queried for the address. */
+export const discoverySources = (models: ReadModels, address: string): string[] =>
+  isDiscoverable(models, address) && !matchesAny(models.keySearch.search.never, address)
+    ? [DISCOVERY_SOURCE]
+    : [];
+
+export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): PartnerKeySearch {
+  const { models, node, nowMs } = ports;
+  const lookups = new LRUCache<string, Lookup>({ max: DOMAINS_MAX });
+  const keysOf = (domain: string) => models.discoveredDomains.stateOf(domain)?.accepted.keys;
+
+  function recent(domain: string): Lookup | null {
+    const lookup = lookups.get(domain);
+    const isCurrent = lookup && lookup.untilMs > nowMs() && !(lookup.wasKnown && !keysOf(domain));
+    return isCurrent ? lookup : null;
+  }
+
+  async function discover(domain: string, lookup: () => Lookup): Promise<string | null> {
+    const found = await lookUpDomain(ports, domain);
+    const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: DISCOVERY_SOURCE, atMs: nowMs() };
+    const results = [found.dnssec, found.https];
+    let failure = results.find((result) => result.kind === 'failed')?.why ?? null;
+    try {
+      await recordLookup(ports, domain, found, meta);
+      if (results.some(({ kind }) => kind === 'found')) return null;
+    } catch (error) {
+      failure = isLogUnavailable(error) ? 'the event log is not writable' : (error as Error).message;
+    }
+    const code = found.dnssec.kind === 'unvalidated' ? 'domainKeyLookup.unvalidated' : 'domainKeyLookup.none';
+    lookup().summary = reason(failure === null ? code : 'domainKeyLookup.failed', {
+      domain,
+      detail: failure ?? '',
+    });
+    return failure;
+  }
+
+  function start(domain: string): Lookup {
+    const failure = discover(domain, () => lookup).then((why) => {
+      const keys = keysOf(domain);
+      const hasExpired = keys?.some(({ expiresAt }) => expiresAt !== null && expiresAt <= nowMs());
+      lookup.untilMs = nowMs() + (why !== null || hasExpired ? MINUTE_MS : HOUR_MS);
+      lookup.wasKnown = keys !== undefined;
+      lookup.state = why === null ? 'done' : 'failed';
+      return why;
+    });
+    const lookup: Lookup = { untilMs: Infinity, wasKnown: false, failure, state: 'running', summary: null };
+    lookups.set(domain, lookup);
+    return lookup;
+  }
+
+  async function ask(domain: string, withinMs: number): Promise<LookupResult> {
+    const lookup = recent(domain) ?? start(domain);
+    const hasKeys = (): boolean => (keysOf(domain)?.length ?? 0) > 0;
+    await within(hasKeys() ? Math.min(withinMs, REFRESH_WAIT_MS) : withinMs, lookup.failure);
+    if (hasKeys() || lookup.state === 'done') return NOT_FOUND;
+    return {
+      kind: 'silent',
+      why: (lookup.state === 'failed' && (await lookup.failure)) || 'no answer in time',
+    };
+  }
+
+  const dueSources = (address: string): string[] =>
+    discoverySources(models, address).filter(() => recent(domainOf(address))?.state !== 'done');
+
+  return {
+    ...search,
+    sourcesFor: (address, methods) => [...search.sourcesFor(address, methods), ...dueSources(address)],
+    ask: (source, address, withinMs) =>
+      source === DISCOVERY_SOURCE ? ask(domainOf(address), withinMs) : search.ask(source, address, withinMs),
+    summaryFor(address) {
+      const summary = isDiscoverable(models, address) ? lookups.get(domainOf(address))?.summary : null;
+      const others = search.summaryFor(address);
+      return summary ? joinReasons([others, summary].filter((one) => one !== '')) : others;
+    },
+    async hasNewKeys(address, methods) {
+      const before = discoveredDomainOf(models, address)?.accepted;
+      if (dueSources(address).length > 0) await ask(domainOf(address), models.keySearch.search.waitMs);
+      const after = discoveredDomainOf(models, address)?.accepted;
+      return (after !== before && after?.keys.length !== 0) || search.hasNewKeys(address, methods);
+    },
+  };
+}

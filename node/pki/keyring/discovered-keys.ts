@@ -1,0 +1,64 @@
+/** Selects the discovered domain keys to encrypt to. They are the last resort, after personal and assigned keys. */
+import { domainOf } from '#domain/formats/address/address.ts';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { DiscoveredDomain, DomainKey } from '#domain/pki/discovery/discovered-domain.ts';
+import { coversAddress } from '#domain/pki/discovery/discovery-settings.ts';
+import type { FailedLookup } from '#domain/policy/facts.ts';
+import { type Reason, reason } from '#domain/policy/reasons.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+export const isDiscoverable = ({ discoverySettings, people }: ReadModels, address: string): boolean =>
+  coversAddress(discoverySettings.settings, address) && people.domainOf(address) === null;
+
+/** Null unless discovery applies to the address and has found its domain. */
+export const discoveredDomainOf = (models: ReadModels, address: string): DiscoveredDomain =>
+  isDiscoverable(models, address) ? models.discoveredDomains.stateOf(domainOf(address)) : null;
+
+export interface DiscoveredKeys {
+  readonly smime: Uint8Array | null;
+  readonly openpgp: Uint8Array | null;
+  /** Where they came from, for the message trace. */
+  readonly origin: Reason;
+  /** Set if the domain has published a key that cannot be used. That is not a withdrawal. */
+  readonly unusable?: FailedLookup;
+}
+
+export function discoveredKeysFor(models: ReadModels, address: string, nowMs: number): DiscoveredKeys | null {
+  const known = discoveredDomainOf(models, address);
+  if (!known) return null;
+  const { keys, via } = known.accepted;
+  const domain = domainOf(address);
+  const usable = keys.filter((key) => keyProblem(models, key, nowMs) === null);
+  const unusable = keys.filter((key) => !usable.includes(key));
+  const bytesOf = (technology: DomainKey['technology']): Uint8Array | null => {
+    const key = usable.find((one) => one.technology === technology);
+    return key ? fromBase64Url(key.bytes) : null;
+  };
+  const date = new Date(known.since).toISOString().slice(0, 10);
+  return {
+    smime: bytesOf('smime'),
+    openpgp: bytesOf('openpgp'),
+    origin: reason(`domainKeyLookup.${keys.length === 0 ? 'withdrawn' : via}`, { domain, date }),
+    ...(unusable[0] && {
+      unusable: {
+        failure: 'key-lookup-failed',
+        methods: unusable.map(({ technology }) => technology),
+        why: `the domain key of ${domain} is ${keyProblem(models, unusable[0], nowMs)}, and has not been replaced or withdrawn`,
+        isKeyKnown: true,
+      },
+    }),
+  };
+}
+
+/** An operator's decision about the same certificate or key also applies to the discovered copy. */
+export function keyProblem(
+  { certificates, partnerKeys }: ReadModels,
+  { technology, fingerprint, expiresAt }: DomainKey,
+  nowMs: number,
+): 'expired' | 'revoked' | 'distrusted' | null {
+  const certificate = technology === 'smime' ? certificates.get(fingerprint) : null;
+  const status = (technology === 'smime' ? certificate : partnerKeys.get(fingerprint))?.status;
+  if (status === 'revoked') return 'revoked';
+  if (status === 'distrusted' || certificate?.trust === 'distrusted') return 'distrusted';
+  return expiresAt !== null && expiresAt <= nowMs ? 'expired' : null;
+}

@@ -1,0 +1,290 @@
+/**
+ * One gateway publishes its domain keys and another discovers them, over the years. Both have a real event log and real
+ * keys. The test plays DNS and the web server.
+ *
+ * @story
+ */
+
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { HTTPS_POINTER } from '#domain/pki/discovery/statement.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { discoveryAlerts } from '#node/admin/features/pki/discovery/discovery-alerts.ts';
+import {
+  type DiscoveryService,
+  discoveryService,
+} from '#node/admin/features/pki/discovery/discovery-service.ts';
+import { publicationUpdater } from '#node/admin/features/pki/discovery/publish-statement.ts';
+import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
+import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
+import { firstUseHandler } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
+import { domainKeyMergeRule } from '#node/mail/protect/offline/merge-domain-keys.ts';
+import type { Change, MergeLog } from '#node/mail/protect/offline/merge-rule.ts';
+import { renewPeople } from '#node/pki/ca/renewal.ts';
+import { withDomainKeyDiscovery } from '#node/pki/discovery/discovering-search.ts';
+import { digestOf } from '#node/pki/discovery/locations.ts';
+import { type PartnerKeySearch, partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
+import { discoveredKeysFor } from '#node/pki/keyring/discovered-keys.ts';
+import { decryptCertificates } from '#node/pki/keyring/own-keys.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { opensslPartner } from '../../../../support/gateway/openssl.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const domain = 'clinic.example';
+const BOB = `bob@${domain}`;
+const STREAM = `discovered-domain/${domain}`;
+let clinic: RealParts;
+let sender: RealParts;
+let publisher: DiscoveryService;
+let discovery: DiscoveryService;
+let search: PartnerKeySearch;
+let firstDocument = '';
+
+const outside = { txt: [] as string[] | null, status: 200, document: '', requests: [] as string[] };
+const fetch = {
+  async askDns({ name }) {
+    outside.requests.push(name);
+    if (outside.txt === null) return { kind: 'failed', detail: 'the resolver says SERVFAIL' };
+    return { kind: 'ok', validated: false, records: outside.txt.map((text) => Buffer.from(text)) };
+  },
+  async exchange({ url, redirects }) {
+    outside.requests.push(url);
+    assert.equal(redirects, 'none');
+    return { kind: 'ok', status: outside.status, headers: {}, bytes: Buffer.from(outside.document) };
+  },
+  dnsRecords: async () => ({ kind: 'ok', records: (outside.txt ?? []).map((text) => [text]) }),
+} satisfies Partial<FetchPort> as unknown as FetchPort;
+
+before(async () => {
+  [clinic, sender] = await Promise.all([realParts(), realParts()]);
+  await usersService(clinic.parts).addDomain({ domain }, clinic.by('cli'));
+  publisher = discoveryService({ ...clinic.parts, fetch });
+  discovery = discoveryService({ ...sender.parts, fetch });
+  const ports = { ...sender.parts, fetch, node: 'sender' };
+  search = withDomainKeyDiscovery(partnerKeySearch(ports), ports);
+});
+after(() => Promise.all([clinic?.stop(), sender?.stop()]));
+
+const advance = (ms: number): void => {
+  clinic.advance(ms);
+  sender.advance(ms);
+};
+const publication = async () => (await publisher.state()).published[0] ?? assert.fail('not published');
+const keys = () => discoveredKeysFor(sender.parts.models, BOB, sender.parts.nowMs());
+const certificateId = (): string => `smime/${digestOf(keys()?.smime ?? Buffer.of())}`;
+const events = async (): Promise<string[]> =>
+  (await sender.parts.ledger.readStream(STREAM)).map(({ kind }) => kind);
+const alertsOf = async ({ parts }: RealParts, source = discoveryAlerts({ ...parts, fetch })) =>
+  (await source(parts.nowMs())).map(({ code }) => code);
+const update = (): Promise<void> => publicationUpdater(clinic.parts, async () => true)();
+
+/** The lookups for one message. Returns their errors. */
+async function lookUp(address = BOB): Promise<string> {
+  const sources = search.sourcesFor(address, ['smime', 'openpgp']);
+  const results = await Promise.all(sources.map((source) => search.ask(source, address, 30_000)));
+  return results.map((result) => (result.kind === 'answered' ? '' : result.why)).join('');
+}
+
+/** A message after the cache has expired, while the web server has this document. */
+function lookUpLater(document = outside.document): Promise<string> {
+  outside.document = document;
+  advance(HOUR_MS);
+  return lookUp();
+}
+
+describe('domain key discovery', () => {
+  it('looks up nothing until it is turned on, and never an excluded or own domain', async () => {
+    await lookUp();
+    const settings = { enabled: true, only: [], except: ['private.example'] };
+    await discovery.configure({ settings }, sender.by('cli'));
+    await lookUp('eve@private.example');
+    await lookUp('alice@example.org');
+    assert.deepEqual(outside.requests, []);
+  });
+
+  it('costs one DNS query an hour for a domain that publishes nothing', async () => {
+    outside.txt = ['v=spf1 -all'];
+    assert.deepEqual(await Promise.all([lookUp(), lookUp(`carol@${domain}`)]), ['', '']);
+    await lookUp(`dora@${domain}`);
+    assert.deepEqual(outside.requests, [`_mail-domain-key.${domain}`]);
+    assert.equal(formatReason(search.summaryFor(BOB)), `${domain} publishes no domain key`);
+  });
+
+  it('ignores a statement in DNS that DNSSEC does not protect', async () => {
+    firstDocument = (await publisher.publish({ domain, newSigningKey: false }, clinic.by('cli'))).document;
+    outside.txt = firstDocument.split('\n', 1);
+    assert.equal(await lookUpLater(), '');
+    assert.equal(keys(), null);
+  });
+
+  it('reports a failure, not "no key", for a DNS error or an announced document that is unusable', async () => {
+    outside.txt = null;
+    assert.match(await lookUpLater(), /SERVFAIL/);
+    outside.txt = [HTTPS_POINTER];
+    for (const status of [302, 404]) {
+      outside.status = status;
+      assert.match(await lookUpLater(firstDocument), new RegExp(`HTTP status ${status}`));
+    }
+    outside.status = 200;
+    const other = await publisher.publish({ domain: 'example.org', newSigningKey: false }, clinic.by('cli'));
+    const [statement] = firstDocument.split('\n');
+    assert.match(await lookUpLater(other.document), /for another domain/);
+    assert.match(
+      await lookUpLater(other.document.replace(/.*/, statement ?? '')),
+      /certificate .* is missing/,
+    );
+    assert.match(await lookUpLater(firstDocument.replace('; t=1', '; t=')), /signature .* is invalid/);
+    assert.match(await lookUpLater('<html>'), /malformed/);
+    sender.advance(-3 * DAY_MS);
+    outside.document = firstDocument;
+    assert.match((await discovery.lookUp({ domain }, sender.by('cli')))[0]?.detail ?? '', /in the future/);
+    sender.advance(3 * DAY_MS);
+    assert.deepEqual(await events(), []);
+  });
+
+  it('accepts the first statement, even as Windows saves it, and keeps its keys from signature checks', async () => {
+    assert.equal(await lookUpLater(`\ufeff${firstDocument.replaceAll('\n', '\r\n')}`), '');
+    const [certificate, openPgp] = (await publication()).keys.map(({ id }) => id);
+    assert.equal(certificateId(), certificate);
+    assert.ok(keys()?.openpgp);
+    assert.equal(sender.parts.models.certificates.get(certificate?.slice(6) ?? ''), null);
+    assert.equal(sender.parts.models.partnerKeys.get(openPgp?.slice(8) ?? ''), null);
+  });
+
+  it('is not displaced by a key that would be trusted on first use', async (t) => {
+    const bob = opensslPartner(BOB);
+    t.after(() => bob.remove());
+    const { raw: certificate } = new X509Certificate(bob.certificate);
+    const key = { technology: 'smime', fingerprint: digestOf(certificate), certificate } as const;
+    const offer = { address: BOB, key, signingDomain: domain, mail: { spoolId: 'a', messageId: null } };
+    assert.equal(await firstUseHandler({ ...sender.parts, node: 'sender' })(offer), 'has-key');
+  });
+
+  it('keeps using the keys when the record disappears or the lookup fails', async () => {
+    const known = certificateId();
+    for (outside.txt of [[], null]) {
+      assert.equal(await lookUpLater(), '');
+      assert.equal(certificateId(), known);
+    }
+    outside.txt = [HTTPS_POINTER];
+  });
+
+  it('follows two missed rollovers of all keys, and ignores a replay', async () => {
+    const old = certificateId();
+    for (let round = 0; round < 2; round++) {
+      await domainKeysService(clinic.parts).renew({ domain, technology: 'smime' }, clinic.by('cli'));
+      await publisher.publish({ domain, newSigningKey: true }, clinic.by('cli'));
+    }
+    await lookUpLater((await publication()).document);
+    await lookUpLater(firstDocument);
+    assert.equal(certificateId(), (await publication()).keys[0]?.id);
+    assert.notEqual(certificateId(), old);
+    assert.deepEqual(await events(), ['DomainKeyDiscovered', 'DomainKeyUpdated']);
+    const decrypting = decryptCertificates(clinic.parts.models, BOB);
+    assert.ok(decrypting.some(({ certificate }) => `smime/${digestOf(certificate)}` === old));
+  });
+
+  it('alerts the publisher to an outdated statement in DNS', async () => {
+    outside.txt = firstDocument.split('\n', 1);
+    const source = discoveryAlerts({ ...clinic.parts, fetch });
+    const isRaised = async () => (await alertsOf(clinic, source)).includes('domain-key-dns-outdated');
+    await until(isRaised, 5000, () => 'no alert');
+    outside.txt = [HTTPS_POINTER];
+  });
+
+  it('replaces a revoked certificate in the statement by itself', async () => {
+    const id = certificateId();
+    await certificatesService(clinic.parts).revoke({ id, reason: 'keyCompromise' }, clinic.by('cli'));
+    assert.deepEqual(await alertsOf(clinic), ['domain-key-unusable']);
+    await update();
+    assert.deepEqual(await alertsOf(clinic), []);
+    await lookUpLater((await publication()).document);
+    assert.ok(keys()?.smime);
+    assert.notEqual(certificateId(), id);
+  });
+
+  it('publishes the renewed certificate before the old one expires; a sender that misses it must wait', async () => {
+    const stale = await publication();
+    advance((stale.keys[0]?.expiresAtMs ?? 0) - clinic.parts.nowMs() - 20 * DAY_MS);
+    const { parts } = clinic;
+    const authority = { ...parts.authority, enrol: () => Promise.reject(new Error('the CA is down')) };
+    clinic.advance(21 * DAY_MS);
+    const withoutCa = discoveryService({ ...parts, authority, fetch });
+    await assert.rejects(withoutCa.publish({ domain, newSigningKey: false }, clinic.by('cli')), /CA is down/);
+    clinic.advance(-21 * DAY_MS);
+    await renewPeople(parts, parts.authority, parts.models, clinic.by('cli'), (_, why) => assert.fail(why));
+    await awaitReadModels(parts);
+    await update();
+    advance(21 * DAY_MS);
+    await lookUpLater(stale.document);
+    assert.equal(keys()?.smime, null);
+    assert.equal(keys()?.unusable?.isKeyKnown, true);
+    outside.document = (await publication()).document;
+    advance(60_000);
+    assert.equal(await search.hasNewKeys(BOB, ['smime']), true);
+    assert.equal(certificateId(), (await publication()).keys[0]?.id);
+  });
+
+  it('holds back a statement by an unknown signing key until an operator approves it', async () => {
+    const known = certificateId();
+    const reinstalled = await realParts();
+    try {
+      reinstalled.advance(clinic.parts.nowMs() - Date.now());
+      await usersService(reinstalled.parts).addDomain({ domain }, reinstalled.by('cli'));
+      const service = discoveryService({ ...reinstalled.parts, fetch });
+      const publish = () => service.publish({ domain, newSigningKey: true }, reinstalled.by('cli'));
+      const review = (signingKey: string, approve: boolean) =>
+        discovery.review({ domain, signingKey, approve }, sender.by('cli'));
+      const rejected = await publish();
+      await lookUpLater(rejected.document);
+      assert.deepEqual([certificateId(), await alertsOf(sender)], [known, ['domain-key-changed']]);
+      await review(rejected.signingKey, false);
+      await lookUpLater();
+      assert.deepEqual([certificateId(), await alertsOf(sender)], [known, []]);
+
+      const approved = await publish();
+      await lookUpLater(approved.document);
+      await assert.rejects(review(rejected.signingKey, true), /not pending review/);
+      await review(approved.signingKey, true);
+      assert.deepEqual([certificateId(), await alertsOf(sender)], [approved.keys[0]?.id, []]);
+    } finally {
+      await reinstalled.stop();
+    }
+  });
+
+  it('judges a statement that was accepted without a majority again when it is merged', async () => {
+    const stored = await sender.parts.ledger.readStream(STREAM);
+    const merge = async (source: number, known: number) => {
+      const log = { read: async () => stored.slice(0, known) } as unknown as MergeLog;
+      const change = [stored.at(source)] as unknown as Change;
+      assert.ok(domainKeyMergeRule.accepts(change));
+      return (await domainKeyMergeRule.merge(change, log)).map(({ kind }) => kind);
+    };
+    assert.deepEqual(await merge(0, 0), ['DomainKeyDiscovered']);
+    assert.deepEqual(await merge(0, 2), []);
+    assert.deepEqual(await merge(-2, 1), ['DomainKeyChangePending']);
+  });
+
+  it('looks up a forgotten domain with the next message', async () => {
+    await lookUpLater((await publication()).document);
+    await discovery.forget({ domain }, sender.by('cli'));
+    await lookUp();
+    assert.equal(certificateId(), (await publication()).keys[0]?.id);
+  });
+
+  it('withdraws the keys of a removed domain, and a replay does not bring them back', async () => {
+    const active = (await publication()).document;
+    await assert.rejects(domainKeysService(clinic.parts).retire({ domain }, clinic.by('cli')), /Withdraw/);
+    await usersService(clinic.parts).removeDomain({ domain }, clinic.by('cli'));
+    await update();
+    await lookUpLater((await publication()).document);
+    await lookUpLater(active);
+    assert.deepEqual([keys()?.smime, keys()?.openpgp, keys()?.unusable], [null, null, undefined]);
+    assert.equal((await events()).at(-1), 'DomainKeyWithdrawn');
+  });
+});

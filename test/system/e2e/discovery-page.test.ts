@@ -1,0 +1,49 @@
+/**
+ * Domain key discovery in a real browser.
+ *
+ * @story
+ */
+import { after, before, describe, it } from 'node:test';
+import type { Page } from 'playwright-core';
+import { type PageStage, pageStage } from './page-stage.ts';
+
+describe('the domain key discovery page', () => {
+  let stage: PageStage;
+  let page: Page;
+  before(async () => {
+    stage = await pageStage();
+    ({ page } = stage);
+    await stage.signIn();
+    await page.goto(`${stage.web.url}/certificates/discovery`);
+  });
+  after(() => stage?.dispose());
+
+  async function confirm(name: string): Promise<void> {
+    await page.getByRole('button', { name, exact: true }).click();
+    await page.getByLabel('Reason').fill('agreed by phone');
+    await page.getByRole('dialog').getByRole('button', { name, exact: true }).click();
+    await page.getByLabel('Reason').waitFor({ state: 'detached' });
+  }
+
+  it("approves a partner's new signing key", async () => {
+    await page.getByText('New signing key, pending review').waitFor();
+    await page.getByRole('button', { name: 'Check' }).click();
+    await page.getByText('HTTPS: the current statement').waitFor();
+    await stage.check('domain key discovery');
+    await stage.readableInDark('domain key discovery');
+    await confirm('Approve');
+    await page.getByText(`Signing key: ${'a1'.repeat(32)}`).waitFor({ state: 'detached' });
+  });
+
+  it('saves the domains to discover', async () => {
+    await page.getByLabel('Only these domains').fill('partner.example');
+    await confirm('Save');
+    await page.getByRole('button', { name: 'Save' }).first().waitFor({ state: 'detached' });
+  });
+
+  it('publishes a domain and shows its DNS records', async () => {
+    await confirm('Publish');
+    await page.getByRole('dialog').getByText('_mail-domain-key.example.net.').waitFor();
+    await stage.check('domain key records');
+  });
+});

@@ -1,0 +1,66 @@
+/** The text form of a domain key statement. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import fc from 'fast-check';
+import { parseStatement, statementBody, withSignatures } from '#domain/pki/discovery/statement.ts';
+
+const SEED = { seed: 8162, numRuns: 500 };
+const hex = fc
+  .uint8Array({ minLength: 32, maxLength: 32 })
+  .map((bytes) => Buffer.from(bytes).toString('hex'));
+const value = `${'A'.repeat(86)}==`;
+const statements = fc.record({
+  domain: fc.domain(),
+  issued: fc.integer({ min: 1, max: 2 ** 33 }),
+  smime: fc.option(hex),
+  openPgp: fc.option(hex),
+});
+const DIGEST = 'ab'.repeat(32);
+const signed = (body: string): string => withSignatures(body, [{ signer: DIGEST, value }]);
+
+describe('a domain key statement', () => {
+  it('is read as it was written', () => {
+    const signers = fc.array(hex, { minLength: 1, maxLength: 8 });
+    fc.assert(
+      fc.property(statements, signers, (statement, keys) => {
+        const body = statementBody(statement);
+        const signatures = keys.map((signer) => ({ signer, value }));
+        assert.deepEqual(parseStatement(withSignatures(body, signatures)), {
+          ...statement,
+          body,
+          signatures,
+        });
+      }),
+      SEED,
+    );
+  });
+
+  it('never changes its meaning without a change to the signed text', () => {
+    fc.assert(
+      fc.property(statements, fc.nat(), fc.nat(3), fc.string(), (statement, position, removed, inserted) => {
+        const body = statementBody(statement);
+        const text = signed(body);
+        const at = position % (text.length + 1);
+        const read = parseStatement(text.slice(0, at) + inserted + text.slice(at + removed));
+        if (read?.body === body) assert.deepEqual(read, { ...statement, body, signatures: read.signatures });
+      }),
+      SEED,
+    );
+  });
+
+  it('may have unknown tags', () => {
+    const read = parseStatement(signed(`v=MDK1; d=a.example; t=5; status=active; smime=${DIGEST}; pq=1`));
+    assert.equal(read?.smime, DIGEST);
+  });
+
+  for (const [problem, text] of Object.entries({
+    'is active without a known key': signed('v=MDK1; d=a.example; t=5; status=active; pq=1'),
+    'is withdrawn with a key': signed(`v=MDK1; d=a.example; t=5; status=withdrawn; smime=${DIGEST}`),
+    'repeats a tag': signed('v=MDK1; d=a.example; d=b.example; t=5; status=withdrawn'),
+    'has another version': signed('v=MDK2; d=a.example; t=5; status=withdrawn'),
+    'has no time': signed('v=MDK1; d=a.example; status=withdrawn'),
+    'has a tag after the signatures': `${signed('v=MDK1; d=a.example; t=5; status=withdrawn')}; x=1`,
+    'is unsigned': 'v=MDK1; d=a.example; t=5; status=withdrawn; sig=',
+  }))
+    it(`is malformed if it ${problem}`, () => assert.equal(parseStatement(text), null));
+});
