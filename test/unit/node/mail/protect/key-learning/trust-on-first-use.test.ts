@@ -1,0 +1,169 @@
+/** A certificate that was trusted on first use: what prevents it, what limits it, and what ends its use. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { LogError, type NewEvent } from '#consensus/event-log.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import { partnerDecider, partnerStream } from '#domain/pki/partners/partner.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { firstUseHandler, PER_DOMAIN_MAX } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
+import { certificateFor } from '#node/pki/keyring/encryption-keys.ts';
+import type { CertificateStatus } from '#node/pki/revocation/port.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { execute } from '#node/storage/ledger/execute.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { undecidedKeys } from '#projections/pending-keys.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import {
+  DAY,
+  type Made,
+  person,
+  root,
+} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { validationHere } from '../../../../../support/node/pki/revocation/validation-here.ts';
+
+const at = Date.now();
+const bob = 'bob@partner.example';
+const theirs = root({ name: 'Theirs', notBefore: at - DAY, notAfter: at + 900 * DAY });
+const certificateOf = (mail = [bob], days = 30): Made =>
+  person(theirs, {
+    mail,
+    usage: ['digitalSignature', 'keyAgreement'],
+    notBefore: at - DAY,
+    notAfter: at + days * DAY,
+  });
+
+function gateway() {
+  const models = new ReadModels();
+  const state = {
+    nowMs: at,
+    hasMajority: true,
+    status: { kind: 'unknown', why: 'down', noSource: false } as CertificateStatus,
+  };
+  const nowMs = (): number => state.nowMs;
+  const streams = new Map<string, unknown[]>();
+  const ledger = {
+    head: async () => ({ position: models.position }),
+    readStream: async (stream: string) => streams.get(stream) ?? [],
+    async append(batch: readonly NewEvent[], expected: { version: number }) {
+      if (!state.hasMajority) throw new LogError('no-quorum', 'no majority');
+      for (const event of batch) {
+        const before = streams.get(event.stream) ?? [];
+        if (expected.version !== before.length) throw new LogError('version-conflict', 'changed');
+        const stored = { ...event, position: models.position + 1n, version: before.length + 1 };
+        streams.set(event.stream, [...before, stored]);
+        models.apply(stored);
+      }
+      return { first: models.position, last: models.position, repeated: false };
+    },
+  } as unknown as LedgerPort;
+  const validate = {
+    ...validationHere(nowMs),
+    issuersOf: async () => [theirs.certificate.der],
+    statusOf: async () => [state.status],
+  };
+  const validator = certificateValidator(models, validate, nowMs);
+  const feed = { reached: async () => {} };
+  const handle = firstUseHandler({
+    node: 'a',
+    models,
+    ledger,
+    validator,
+    feed,
+    nowMs,
+    log: { info() {} } as never,
+  });
+  return {
+    ...{ models, state, ledger },
+    offer: ({ certificate: { sha256, der } }: Made, address = bob, signingDomain = 'partner.example') =>
+      handle({
+        address,
+        signingDomain,
+        key: { technology: 'smime', fingerprint: sha256, certificate: der },
+        mail: { spoolId: 's', messageId: null },
+      }),
+    isUsed: async ({ certificate }: Made): Promise<boolean> =>
+      Buffer.from(certificate.der).equals(
+        (await certificateFor(models, bob, validator, nowMs())).found ?? Buffer.alloc(0),
+      ),
+  };
+}
+
+const meta = (requestId: string) => ({ requestId, actor: 'operator/anna', reason: '', atMs: at });
+
+it('accepts one of two certificates that arrive at once', async () => {
+  const { offer, isUsed } = gateway();
+  const both = [certificateOf(), certificateOf()];
+  assert.deepEqual(await Promise.all(both.map((one) => offer(one))), ['accepted', 'has-key']);
+  assert.deepEqual(await Promise.all(both.map(isUsed)), [true, false]);
+});
+
+it('is used while its revocation status is unknown, and not once its CA revokes it', async () => {
+  const { offer, isUsed, state } = gateway();
+  const first = certificateOf();
+  await offer(first);
+  assert.ok(await isUsed(first));
+  state.status = { kind: 'revoked', atMs: at, reason: 'keyCompromise' };
+  state.nowMs += 600_000;
+  assert.equal(await isUsed(first), false);
+});
+
+it('is not used once its CA is distrusted', async () => {
+  const { offer, isUsed, ledger } = gateway();
+  const first = certificateOf();
+  await offer(first);
+  const facts = factsOfCertificate(theirs.certificate, null);
+  const stream = certificateStream(facts.sha256);
+  await execute(
+    ledger,
+    certificateDecider,
+    stream,
+    { type: 'ImportCertificate', origin: 'operator', keyKnownFor: [], ...facts, at },
+    meta('1'),
+  );
+  assert.ok(await isUsed(first));
+  await execute(ledger, certificateDecider, stream, { type: 'DistrustCertificate', at }, meta('2'));
+  assert.equal(await isUsed(first), false);
+});
+
+it('is not replaced when it expires, and at most three successors await review', async () => {
+  const { offer, isUsed, state, models } = gateway();
+  const [first, second] = [certificateOf(), certificateOf([bob], 90)];
+  await offer(first);
+  state.nowMs += 31 * DAY;
+  const outcomes = [await offer(second)];
+  for (let n = 0; n < 3; n++) outcomes.push(await offer(certificateOf([bob], 90)));
+  assert.deepEqual(outcomes, ['changed', 'changed', 'changed', 'rate-limited']);
+  assert.deepEqual([await isUsed(first), await isUsed(second)], [false, false]);
+  assert.deepEqual(
+    undecidedKeys(models, state.nowMs).map(({ inUse }) => inUse),
+    [null, null, null],
+  );
+});
+
+it('is not used once its owner is erased', async () => {
+  const { offer, isUsed, ledger } = gateway();
+  const first = certificateOf();
+  await offer(first);
+  await execute(ledger, partnerDecider, partnerStream(bob), { type: 'ErasePartner', at }, meta('1'));
+  assert.equal(await isUsed(first), false);
+});
+
+it('records nothing for a certificate with other addresses, a webmail user, or without a majority', async (t) => {
+  const { offer, models, state } = gateway();
+  assert.equal(await offer(certificateOf([bob, 'ceo@bank.example'])), 'other-addresses');
+  state.hasMajority = false;
+  assert.equal(await offer(certificateOf()), 'log-unavailable');
+  state.hasMajority = true;
+  t.mock.method(models.webmail, 'account', () => ({ status: 'open' }));
+  assert.equal(await offer(certificateOf()), 'has-password');
+  assert.equal(models.position, 0n);
+});
+
+it('limits what one domain can record in a day', async () => {
+  const { offer, state } = gateway();
+  const from = (address: string) => offer(certificateOf([address]), address, address.split('@')[1]);
+  for (let n = 0; n < PER_DOMAIN_MAX; n++) assert.equal(await from(`${n}@flood.example`), 'accepted');
+  assert.deepEqual([await from('more@flood.example'), await from(bob)], ['rate-limited', 'accepted']);
+  state.nowMs += DAY;
+  assert.equal(await from('more@flood.example'), 'accepted');
+});
