@@ -11,7 +11,7 @@ function TrustNotice({ text }: { text: string }) {
   return (
     <Notice tone="calm">
       {text}{' '}
-      <TextLink size="sm" to="/certificates/trusted">
+      <TextLink size="sm" c="inherit" underline="always" to="/certificates/trusted">
         {t('trustedCas.open')}
       </TextLink>
     </Notice>

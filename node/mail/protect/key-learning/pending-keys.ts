@@ -23,7 +23,8 @@ export function storedKeyCheck({ models, feed, ledger, pendingImports }: StoredK
   const isStored = (id: string): boolean =>
     !isNewCertificate(models.certificates.get(id)) ||
     models.partnerKeys.get(id) !== null ||
-    models.authorities.anchor(id) !== null;
+    models.authorities.anchor(id) !== null ||
+    models.publicRoots.store.roots.some(({ sha256 }) => sha256 === id);
   return async (ids: readonly string[]): Promise<boolean> => {
     const inFlight = ids.flatMap((id) => pendingImports.get(id) ?? []);
     if (inFlight.length > 0) {
