@@ -1,38 +1,175 @@
-/** The external issuers, and our users' certificate requests to them. */
+/** The external issuers, our users' requests to them, and the certificates that they issued. */
 
-import { decodeEvent } from '#domain/kernel/decider.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { decodeEvent, type Instant } from '#domain/kernel/decider.ts';
 import {
   EXTERNAL_ISSUERS_STREAM,
+  type ExternalIssuer,
+  type ExternalIssuerEvent,
   type ExternalIssuers,
   externalIssuersDecider,
+  issuerId,
+  issuerOfRequest,
 } from '#domain/pki/certificates/external-issuers.ts';
 import {
   type ExternalRequest,
   type ExternalRequestEvent,
   externalRequestDecider,
+  isUnusable,
 } from '#domain/pki/certificates/external-request.ts';
+import {
+  type ExternalRevocation,
+  externalRevocationDecider,
+} from '#domain/pki/certificates/external-revocation.ts';
+import { type PersonEvent, personDecider } from '#domain/users/person.ts';
 import { evolve } from './folds.ts';
+import type { PeopleProjection } from './people.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
+
+/** A certificate that an external issuer issued at our request. */
+export interface OrderedCertificate {
+  readonly sha256: string;
+  /** The address that it was ordered for. Only its domain, with the `@`, once the user is erased. */
+  readonly address: string;
+  /** The issuer's URL and group, as in the request. */
+  readonly issuer: string;
+  readonly group: string | undefined;
+  /** When it arrived. CAs backdate `notBefore`, some by a day. */
+  readonly at: Instant;
+  readonly notAfter: Instant;
+  /** The issuer's setting, which outlasts the connection. */
+  readonly autoRevoke: boolean;
+  /** `account` is set while the directory can still restore the user. */
+  readonly left: { readonly at: Instant; readonly account: string | null } | null;
+}
+
+interface OrderCounts {
+  readonly month: string;
+  /** In that month, without the requests that the CA rejected. */
+  readonly orders: number;
+  /** Unusable certificates since the last usable one, or since the connection was changed. */
+  readonly unusable: number;
+}
 
 interface SavedIssuing {
   readonly issuers: ExternalIssuers;
   readonly requests: ReadonlyMap<string, ExternalRequest>;
+  readonly counts: ReadonlyMap<string, OrderCounts>;
+  readonly held: ReadonlyMap<string, readonly OrderedCertificate[]>;
+  readonly revocations: ReadonlyMap<string, ExternalRevocation>;
 }
+
+const NO_ORDERS: OrderCounts = { month: '', orders: 0, unusable: 0 };
+const NOBODY = ''; // Holds the certificates of erased users.
+
+const monthOf = (at: Instant): string => new Date(at).toISOString().slice(0, 7);
 
 export class ExternalIssuingProjection implements Projection<SavedIssuing> {
   issuers: ExternalIssuers = externalIssuersDecider.zero;
   readonly #requests = new Map<string, ExternalRequest>();
+  /** By `issuerId`. Kept when an issuer is removed, so that reconnecting does not reset its limit. */
+  readonly #counts = new Map<string, OrderCounts>();
+  /** By the user's current address. */
+  readonly #held = new Map<string, readonly OrderedCertificate[]>();
+  readonly #revocations = new Map<string, ExternalRevocation>();
+  readonly #people: Pick<PeopleProjection, 'stateOf'>;
+
+  /** `people` must get each event first. */
+  constructor(people: Pick<PeopleProjection, 'stateOf'>) {
+    this.#people = people;
+  }
 
   apply(event: RecordedEvent): void {
-    if (event.stream === EXTERNAL_ISSUERS_STREAM) {
-      this.issuers = evolve(externalIssuersDecider, this.issuers, event);
+    if (event.stream === EXTERNAL_ISSUERS_STREAM) this.#applyIssuer(event);
+    const address = streamId(event, 'external-request');
+    if (address !== null) this.#applyRequest(address, decodeEvent(externalRequestDecider, event));
+    const user = streamId(event, 'person');
+    if (user !== null && this.#held.has(user)) this.#applyPerson(user, decodeEvent(personDecider, event));
+    const sha256 = streamId(event, 'external-revocation');
+    if (sha256 !== null)
+      this.#revocations.set(sha256, evolve(externalRevocationDecider, this.revocationOf(sha256), event));
+  }
+
+  #applyIssuer(event: RecordedEvent): void {
+    const change = decodeEvent<ExternalIssuerEvent>(externalIssuersDecider, event);
+    this.issuers = externalIssuersDecider.evolve(this.issuers, change);
+    const counts = this.#counts.get(issuerId(change));
+    if (counts) this.#counts.set(issuerId(change), { ...counts, unusable: 0 });
+    for (const holder of this.#held.keys())
+      this.#change(holder, (item) => {
+        const issuer = issuerOfRequest(this.issuers, item.address, item);
+        return issuer ? { autoRevoke: issuer.autoRevoke === true } : {};
+      });
+  }
+
+  #applyRequest(address: string, change: ExternalRequestEvent): void {
+    const before = this.requestOf(address);
+    if (change.type === 'ExternalRequestErased') {
+      const left = { at: change.at, account: null };
+      this.#change(address, (item) => ({ address: item.address.slice(item.address.lastIndexOf('@')), left }));
+      this.#move(address, NOBODY);
+      this.#requests.delete(address);
       return;
     }
-    const address = streamId(event, 'external-request');
-    if (address === null) return;
-    const change = decodeEvent<ExternalRequestEvent>(externalRequestDecider, event);
-    if (change.type === 'ExternalRequestErased') this.#requests.delete(address);
-    else this.#requests.set(address, externalRequestDecider.evolve(this.requestOf(address), change));
+    const after = externalRequestDecider.evolve(before, change);
+    this.#requests.set(address, after);
+    if (after.status === 'none') return;
+    const issuer = issuerOfRequest(this.issuers, address, after);
+    if (issuer) this.#count(issuer, before, change);
+    if (change.type !== 'ExternalRequestAnswered' || before.status !== 'waiting') return;
+    const { certificate: sha256, notAfter, at } = change;
+    const origin = { address, issuer: before.issuer, group: before.group };
+    const ordered = { sha256, ...origin, at, notAfter, autoRevoke: issuer?.autoRevoke === true, left: null };
+    const others = this.heldBy(address).filter((item) => item.notAfter > at && item.sha256 !== sha256);
+    this.#held.set(address, [...others, ordered]);
+    if (this.#people.stateOf(address).status === 'removed') this.#leave(address, at);
+  }
+
+  #count(issuer: ExternalIssuer, before: ExternalRequest, change: ExternalRequestEvent): void {
+    const counts = this.#counts.get(issuerId(issuer)) ?? NO_ORDERS;
+    const update = (fields: Partial<OrderCounts>) =>
+      this.#counts.set(issuerId(issuer), { ...counts, ...fields });
+    if (change.type === 'ExternallyRequested') {
+      // A gateway whose clock is behind must not start the count again.
+      const month = [counts.month, monthOf(change.at)].sort()[1]!;
+      update({ month, orders: month === counts.month ? counts.orders + 1 : 1 });
+    } else if (change.type === 'ExternalRequestAnswered') update({ unusable: 0 });
+    else if (change.type === 'ExternalRequestRefused' && before.status === 'waiting') {
+      if (isUnusable(change)) update({ unusable: counts.unusable + 1 });
+      else if (monthOf(before.since) === counts.month) update({ orders: Math.max(0, counts.orders - 1) });
+    }
+  }
+
+  #applyPerson(address: string, change: PersonEvent): void {
+    const { at } = change;
+    if (change.type === 'PersonRemoved' || change.type === 'PersonRetired') this.#leave(address, at);
+    if (change.type !== 'PersonEnrolled') return;
+    // Unless the directory restores the same account, the address may now belong to someone else.
+    this.#change(address, ({ left }) => ({
+      left: left && (left.account === change.link?.id ? null : { at: left.at, account: null }),
+    }));
+  }
+
+  #leave(address: string, at: Instant): void {
+    const person = this.#people.stateOf(address);
+    const retired = person.status === 'removed' ? person.retired : undefined;
+    // A renamed user still gets mail at the old address, encrypted to its certificate.
+    if (retired?.now) this.#move(address, addressKey(retired.now));
+    else
+      this.#change(address, ({ left }) =>
+        left?.account === null ? {} : { left: { at, account: retired?.link.id ?? null } },
+      );
+  }
+
+  #change(holder: string, change: (item: OrderedCertificate) => Partial<OrderedCertificate>): void {
+    const changed = this.heldBy(holder).map((item) => ({ ...item, ...change(item) }));
+    if (changed.length > 0) this.#held.set(holder, changed);
+  }
+
+  #move(from: string, to: string): void {
+    const moved = this.heldBy(from);
+    this.#held.delete(from);
+    if (moved.length > 0) this.#held.set(to, [...this.heldBy(to), ...moved]);
   }
 
   /** `address` must be canonical and in lower case. */
@@ -45,12 +182,45 @@ export class ExternalIssuingProjection implements Projection<SavedIssuing> {
     return this.#requests;
   }
 
+  /** Includes the certificates for the user's former addresses. `address` must be canonical and in lower case. */
+  heldBy(address: string): readonly OrderedCertificate[] {
+    return this.#held.get(address) ?? [];
+  }
+
+  /** The last certificate that was ordered for this address, unless its user has left. */
+  latestOf(address: string): OrderedCertificate | null {
+    return this.heldBy(address).findLast((item) => item.address === address && !item.left) ?? null;
+  }
+
+  ordered(): OrderedCertificate[] {
+    return [...this.#held.values()].flat();
+  }
+
+  /** `orders` covers the calendar month (UTC) of `at`. */
+  countsOf(issuer: Pick<ExternalIssuer, 'domain' | 'group'>, at: Instant): Omit<OrderCounts, 'month'> {
+    const { month, orders, unusable } = this.#counts.get(issuerId(issuer)) ?? NO_ORDERS;
+    return { orders: month >= monthOf(at) ? orders : 0, unusable };
+  }
+
+  revocationOf(sha256: string): ExternalRevocation {
+    return this.#revocations.get(sha256) ?? externalRevocationDecider.zero;
+  }
+
+  /** By the certificate's SHA-256. */
+  get revocations(): ReadonlyMap<string, ExternalRevocation> {
+    return this.#revocations;
+  }
+
   save(): SavedIssuing {
-    return { issuers: this.issuers, requests: this.#requests };
+    const { issuers, requests, revocations } = this;
+    return { issuers, requests, revocations, counts: this.#counts, held: this.#held };
   }
 
   restore(saved: SavedIssuing): void {
     this.issuers = saved.issuers;
     refill(this.#requests, saved.requests);
+    refill(this.#counts, saved.counts);
+    refill(this.#held, saved.held);
+    refill(this.#revocations, saved.revocations);
   }
 }

@@ -1,7 +1,9 @@
 /**
  * The sections of the gateway's state for certificates, keys and CAs. A `…Mark` field is a short digest that reveals a change.
  */
+
 import { revokedEntries } from '#domain/pki/certificates/authority.ts';
+import { issuerId } from '#domain/pki/certificates/external-issuers.ts';
 import { hasSealedCopy } from '#domain/pki/keys/key-record.ts';
 import type { Capability } from '#domain/pki/partners/partner.ts';
 import type { ReadModels } from './read-models.ts';
@@ -121,7 +123,7 @@ export const KEY_ROWS = {
           identityMark: shortDigest(identity?.certificate),
         };
         return {
-          id: domain,
+          id: issuerId({ domain, group: settings.group }),
           protocol,
           url,
           user: user?.name ?? null,
@@ -132,6 +134,13 @@ export const KEY_ROWS = {
         };
       },
     ),
+  externalRevocations: (models) =>
+    [...models.externalIssuing.revocations].map(([sha256, revocation]) => ({
+      id: `smime/${sha256}`,
+      state: revocation.status,
+      by: 'by' in revocation ? revocation.by : null,
+      why: 'why' in revocation ? revocation.why : null,
+    })),
   externalRequests: (models) =>
     [...models.externalIssuing.requests].map(([address, request]) => ({
       id: address,

@@ -45,7 +45,7 @@ import { UpgradeProjection } from './upgrade.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** The snapshot format. Increment it whenever a projection's rows, or a domain state that they hold, change shape. */
-export const READ_MODELS_FORMAT = 38;
+export const READ_MODELS_FORMAT = 39;
 
 interface SavedModels {
   readonly position: bigint;
@@ -85,7 +85,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly sharedCertificates = this.#add(new SharedCertificatesProjection());
   readonly timeStamps = this.#add(new TimeStampsProjection());
   readonly backups = this.#add(new BackupsProjection());
-  readonly externalIssuing = this.#add(new ExternalIssuingProjection());
+  readonly externalIssuing = this.#add(new ExternalIssuingProjection(this.people));
   readonly organisations = this.#add(new OrganisationsProjection());
   readonly directory = this.#add(new DirectoryProjection());
   readonly directories = this.#add(new DirectoriesProjection());

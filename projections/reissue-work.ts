@@ -6,13 +6,13 @@ import type { KnownCertificate } from './certificates.ts';
 import type { EnrolledPerson } from './people.ts';
 import type { ReadModels } from './read-models.ts';
 
-type Models = Pick<ReadModels, 'people' | 'certificates'>;
+type Models = Pick<ReadModels, 'people' | 'certificates' | 'externalIssuing'>;
 /** When a certificate was issued. */
 export type IssuedAt = (facts: KnownCertificate['facts']) => Instant;
 
 /** The enrolled users in scope whose current certificate was issued before `before`. */
 export function* peopleToReissue(
-  { people, certificates }: Models,
+  { people, certificates, externalIssuing }: Models,
   scope: ReissueScope,
   before: Instant,
   issuedAt: IssuedAt,
@@ -24,7 +24,11 @@ export function* peopleToReissue(
     );
     if (scope.kind === 'authority' && !current.some((item) => item.authorityId === scope.authorityId))
       continue;
-    if (current.some(({ facts }) => issuedAt(facts) < before)) yield person;
+    // External CAs backdate their certificates, so these count from their arrival.
+    const ordered = externalIssuing.heldBy(person.address);
+    const isOld = ({ facts }: KnownCertificate): boolean =>
+      (ordered.find(({ sha256 }) => sha256 === facts.sha256)?.at ?? issuedAt(facts)) < before;
+    if (current.some(isOld)) yield person;
   }
 }
 
@@ -44,6 +48,22 @@ export function* certificatesToRevoke(
     if (scope.kind === 'domain' && !facts.addresses.some((address) => isInDomain(scope.domain, address)))
       continue;
     yield item;
+  }
+}
+
+/** The same for external CAs that revoke automatically. A certificate without a successor is left out. */
+export function* orderedToRevoke(
+  { certificates, externalIssuing }: Models,
+  scope: ReissueScope,
+  before: Instant,
+  at: Instant,
+): Generator<KnownCertificate> {
+  if (scope.kind === 'authority') return;
+  for (const { sha256, address, autoRevoke, notAfter, at: arrivedAt } of externalIssuing.ordered()) {
+    if (!autoRevoke || arrivedAt >= before || notAfter < at) continue;
+    if (scope.kind === 'domain' && !isInDomain(scope.domain, address)) continue;
+    const known = certificates.get(sha256);
+    if (known?.status === 'known' && (externalIssuing.latestOf(address)?.at ?? 0) >= before) yield known;
   }
 }
 

@@ -90,6 +90,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'PublicRootsConfigured PublicRootsUpdated PublicRootTrusted PublicRootDistrusted ' +
       'PdfPasswordSet:3 ' +
       'FirstUseChosen KeyTrustedOnFirstUse ' +
+      'ExternallyRequested:2 ExternalRevocationConfirmed ExternalRevocationFailed ' +
       'ExternalIssuerSet:2 ExternalIssuerRemoved:2 ' +
       'KeyGenerated:3 KeyMovedToHsm KeyResidenceChosen:2 KeySecretErased ' +
       'SharedCertificateUploaded SharedCertificateRemoved SharedCertificateOrdered SharedCertificateOrderEnded ' +

@@ -1,10 +1,11 @@
 /**
- * External CAs that automatically issue our users' certificates, for one mail domain or for all.
+ * External CAs that automatically issue our users' certificates, for one mail domain or for all, and optionally one group.
  *
  * Stream `external-issuers`. Users without an external issuer get certificates from our own CA.
  */
 import { domainOf } from '#domain/formats/address/address.ts';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
 import { ALL_DOMAINS } from './certificate-profile.ts';
 
 export const EXTERNAL_ISSUERS_STREAM = 'external-issuers';
@@ -55,6 +56,13 @@ export interface OrderPolicy {
   readonly ordersPerMonth?: number | undefined;
   /** What happens to a user's mail until the certificate arrives. The default is `internal-ca`. */
   readonly whilePending?: 'wait' | 'internal-ca' | undefined;
+  /**
+   * By default, every sender gets a certificate with the first signed message. Known users are those whom an operator,
+   * a directory or a list names: `known-senders` waits for their first signed message, and `known-users` does not.
+   */
+  readonly orderFor?: 'known-senders' | 'known-users' | undefined;
+  /** Whether the CA is asked to revoke a certificate when its user leaves or an operator revokes it. */
+  readonly autoRevoke?: boolean | undefined;
 }
 
 const SCHEMA_2_FIELDS = [
@@ -67,6 +75,8 @@ const SCHEMA_2_FIELDS = [
   'group',
   'ordersPerMonth',
   'whilePending',
+  'orderFor',
+  'autoRevoke',
 ] as const satisfies readonly (keyof (ProtocolSettings & OrderPolicy))[];
 
 type IssuerId = Pick<ExternalIssuer, 'domain' | 'group'>;
@@ -137,7 +147,11 @@ export const externalIssuersDecider: Decider<
   },
 };
 
-const isSameIssuer = (a: IssuerId, b: IssuerId): boolean => a.domain === b.domain && a.group === b.group;
+/** Group names are case-insensitive. */
+export const issuerId = ({ domain, group }: IssuerId): string =>
+  group === undefined ? domain : `${domain}/${entryKey(group)}`;
+
+export const isSameIssuer = (a: IssuerId, b: IssuerId): boolean => issuerId(a) === issuerId(b);
 
 function issuerOf(issuer: ExternalIssuer): ExternalIssuer {
   const { domain, protocol, url, user, trust, account, identity } = issuer;
@@ -154,10 +168,35 @@ function issuerOf(issuer: ExternalIssuer): ExternalIssuer {
   };
 }
 
-/** The external issuer for this address, or null for our own CA. */
-export function issuerOfAddress(issuers: ExternalIssuers, address: string): ExternalIssuer | null {
-  const domain = domainOf(address).toLowerCase();
-  const issuerFor = (name: string) =>
-    issuers.find((item) => item.domain === name && item.group === undefined);
-  return issuerFor(domain) ?? issuerFor(ALL_DOMAINS) ?? null;
+/** The issuers that may serve an address, by precedence: those for groups first, and its own domain before `*`. */
+export function issuersOfAddress(issuers: ExternalIssuers, address: string): ExternalIssuer[] {
+  const own = domainOf(address).toLowerCase();
+  const rank = ({ domain, group }: ExternalIssuer): string =>
+    `${Number(group === undefined)}${Number(domain !== own)}${entryKey(group ?? '')}`;
+  return issuers
+    .filter(({ domain }) => domain === own || domain === ALL_DOMAINS)
+    .sort((a, b) => (rank(a) < rank(b) ? -1 : 1));
+}
+
+/** The external issuer for a member of these groups, or null for our own CA. */
+export function issuerOfAddress(
+  issuers: ExternalIssuers,
+  address: string,
+  groups: readonly string[] = [],
+): ExternalIssuer | null {
+  const isMember = (group: string): boolean => groups.some((item) => entryKey(item) === entryKey(group));
+  return (
+    issuersOfAddress(issuers, address).find(({ group }) => group === undefined || isMember(group)) ?? null
+  );
+}
+
+/** The issuer that a request went to or, if that was removed, another for the same server. Null if there is none. */
+export function issuerOfRequest(
+  issuers: ExternalIssuers,
+  address: string,
+  request: { readonly issuer: string; readonly group?: string | undefined },
+): ExternalIssuer | null {
+  const sameServer = issuersOfAddress(issuers, address).filter(({ url }) => url === request.issuer);
+  const group = entryKey(request.group ?? '');
+  return sameServer.find((item) => entryKey(item.group ?? '') === group) ?? sameServer.at(-1) ?? null;
 }

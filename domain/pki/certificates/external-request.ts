@@ -16,7 +16,20 @@ export interface RequestForKey {
   readonly request: Base64Url;
   /** The issuer's URL. Responses apply only to that issuer. */
   readonly issuer: string;
+  /** The issuer's group, if it has one. Requires schema 2. */
+  readonly group?: string | undefined;
 }
+
+const UNUSABLE = 'the CA issued an unusable certificate: ';
+
+/** The reason to record if the gateway rejects a certificate. Unlike a rejected request, it may have been charged for. */
+export const unusableBecause = (problem: string): string => `${UNUSABLE}${problem}`;
+
+export const isUnusable = ({ why }: { readonly why: string }): boolean => why.startsWith(UNUSABLE);
+
+/** Omits an absent group, which would otherwise count as a field. */
+export const groupField = ({ group }: Pick<RequestForKey, 'group'>): Pick<RequestForKey, 'group'> =>
+  group === undefined ? {} : { group };
 
 /** When to retry, and the state needed to do so. */
 export interface RetryState {
@@ -65,6 +78,7 @@ export type ExternalRequest =
       readonly certificate: string;
       readonly notAfter: Instant;
       readonly issuer: string;
+      readonly group?: string | undefined;
     };
 
 export const externalRequestDecider: Decider<
@@ -75,12 +89,13 @@ export const externalRequestDecider: Decider<
 > = {
   zero: { status: 'none' },
   schemas: {
-    ExternallyRequested: 1,
+    ExternallyRequested: 2,
     ExternalRequestPutOff: 1,
     ExternalRequestRefused: 1,
     ExternalRequestAnswered: 1,
     ExternalRequestErased: 1,
   },
+  schemaOf: (event) => ('group' in event ? 2 : 1),
 
   decide(command, state) {
     const { at } = command;
@@ -88,7 +103,7 @@ export const externalRequestDecider: Decider<
       return state.status === 'none' ? accept() : accept({ type: 'ExternalRequestErased', at });
     if (command.type === 'RequestExternally') {
       const { keyId, request, issuer } = command;
-      return accept({ type: 'ExternallyRequested', keyId, request, issuer, at });
+      return accept({ type: 'ExternallyRequested', keyId, request, issuer, ...groupField(command), at });
     }
     if (state.status !== 'waiting') return refuse('none-is-waiting'); // Another gateway recorded the response first.
     switch (command.type) {
@@ -111,19 +126,29 @@ export const externalRequestDecider: Decider<
     if (event.type === 'ExternallyRequested') {
       const { keyId, request, issuer, at } = event;
       const renews = certificateOf(requestForIssuer(state, issuer));
-      return { status: 'waiting', keyId, request, issuer, renews, since: at, askAt: at, why: '', resume: '' };
+      const sent = { keyId, request, issuer, ...groupField(event), renews };
+      return { status: 'waiting', ...sent, since: at, askAt: at, why: '', resume: '' };
     }
     if (state.status !== 'waiting') return state;
     if (event.type === 'ExternalRequestAnswered') {
       const { certificate, notAfter } = event;
-      return { status: 'answered', certificate, notAfter, issuer: state.issuer };
+      return { status: 'answered', certificate, notAfter, issuer: state.issuer, ...groupField(state) };
     }
     if (event.type === 'ExternalRequestPutOff') {
       const { askAt, why, resume } = event;
       return { ...state, askAt, why, resume };
     }
     const { keyId, request, issuer, renews } = state;
-    return { status: 'refused', why: event.why, at: event.at, keyId, request, issuer, renews };
+    return {
+      status: 'refused',
+      why: event.why,
+      at: event.at,
+      keyId,
+      request,
+      issuer,
+      ...groupField(state),
+      renews,
+    };
   },
 };
 

@@ -49,6 +49,7 @@ export type RemainingKind =
   | 'shared-key'
   | 'blocked-key'
   | 'foreign-certificate'
+  | 'external-revocation'
   | 'partner-password'
   | 'directory'
   | 'rules';

@@ -45,6 +45,8 @@ const REMAINING_TEXTS: Readonly<Record<RemainingKind, (count: number, names: str
     `Revoked or distrusted certificates and keys (${count}) are kept so that they are not accepted again.`,
   'foreign-certificate': (count) =>
     `Our OpenPGP keys and certificates from external CAs (${count}) are not revoked: external users may continue to encrypt to them.`,
+  'external-revocation': (count) =>
+    `Certificates from external CAs (${count}) remain valid until the CA revokes them. The gateway requests that, and raises an alert if it cannot.`,
   'partner-password': (count) =>
     `Passwords for PDFs that this user sent (${count}) belong to the recipients and remain linked to the sender's address.`,
   directory: (_, names) =>

@@ -42,6 +42,7 @@ const LARGE_SECTIONS: Partial<
   keys: ['key'],
   authorities: ['authority'],
   anchors: ['anchor'],
+  externalRevocations: ['external-revocation', afterSlash],
   externalRequests: ['external-request'],
   devices: ['device'],
   tokens: ['api-token'],

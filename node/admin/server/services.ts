@@ -43,6 +43,7 @@ import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
 import { authoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import { issuanceService } from '#node/admin/features/pki/authorities/issuance-service.ts';
+import { issuerAlerts } from '#node/admin/features/pki/authorities/issuer-alerts.ts';
 import { issuersService } from '#node/admin/features/pki/authorities/issuers-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { discoveryAlerts } from '#node/admin/features/pki/discovery/discovery-alerts.ts';
@@ -172,6 +173,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   const alertSources: AlertSources = {
     // One line for each feature that raises its own alerts (docs/development/developing.md).
     checkpointStamps: checkpointStampAlerts(models),
+    issuers: issuerAlerts(models),
     channels: channelAlerts(deps),
     backup: backupAlerts(deps),
     discovery: discoveryAlerts(deps),
@@ -198,7 +200,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     publicRoots: publicRootsService(deps),
     authorities: authoritiesService({ ...deps, authority }),
     issuance: issuanceService(deps),
-    issuers: issuersService(deps),
+    issuers: issuersService({ ...deps, directory: people }),
     people: users,
     directory: directoryService({ ...deps, people }),
     directories: directoriesService(deps),

@@ -80,6 +80,7 @@ import { applyReleaseRequest, availableMethods, releaseJob } from './quarantine/
 import { servePolicyLease } from './receive-config/policy-lease.ts';
 import { receiveConfigJob } from './receive-config/publish-config.ts';
 import { challengeHandler } from './requests/acme-challenges.ts';
+import { certificateWaits } from './requests/await-certificate.ts';
 import { awaitingOffline } from './requests/await-offline.ts';
 import { useSmallPools } from './small-pools.ts';
 import { dispatcher, isSmallMail, openInFlight } from './spool/dispatcher.ts';
@@ -150,6 +151,7 @@ export const start: StartProcess = async (context) => {
       leads: () => cluster.leads('webmail-accounts'),
       gateways: shutdown.add(watchGateways(cluster, ledger)),
     }),
+    deps.certificateWaits.releaseJob(deps.state.reasons, dispatch.retry),
     expiryNoticesJob(deps),
     shutdown.add(signReportsJob(deps)),
     ...(settings.send.tlsReports ? [tlsReportsJob({ ...deps, write: systemMailWriter(deps) })] : []),
@@ -201,6 +203,9 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
   const state = pipelineStateWriter(layout);
   const search = partnerKeySearch({ models, fetch, keys, nowMs });
   const authorities = shutdown.add(watchAuthorities(layout, nowMs));
+  const directory = createDirectoryCache({ models, fetch, keys, nowMs });
+  const isWritable = async (): Promise<boolean> => (await ledger.status()).writable;
+  const waitMs = settings.protect.lookupWaitMs;
   return {
     ...{ settings, layout, log, node, hostname, nowMs, models, feed, state },
     ...{ ledger, cluster, keys, pdfKeys, fetch, authority, authorities },
@@ -210,7 +215,9 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
     finish: systemMailSigner(models, { keys, hostname, scratch: layout.scratch }),
     validator: certificateValidator(models, validate, nowMs, authorities.untrusted),
     search: withDomainKeyDiscovery(search, { models, feed, ledger, fetch, node, nowMs }),
-    directory: createDirectoryCache({ models, fetch, keys, nowMs }),
+    directory,
+    isWritable,
+    certificateWaits: certificateWaits({ models, directory, nowMs, waitMs, isWritable }),
   };
 }
 
@@ -249,16 +256,17 @@ function requestHandler(deps: Deps, shutdown: ShutdownStack): PoolOptions<unknow
 
 function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
   const { settings, layout, log, node, hostname, nowMs } = deps;
-  const { models, feed, ledger, cluster, keys, fetch, authority } = deps;
-  const isWritable = async (): Promise<boolean> => (await ledger.status()).writable;
+  const { models, feed, ledger, cluster, keys, fetch, authority, directory, isWritable } = deps;
   const common = { ports: { ledger, keys }, models, node, log, nowMs, isWritable };
   // In this order, because asking for the lead fails without a majority, and the jobs would log that at every poll.
   const leads = async (job: string): Promise<boolean> => (await isWritable()) && cluster.leads(job);
-  shutdown.add(startCertificateJobs({ ...common, authority, feed, leads }));
+  const ports = { ledger, keys, fetch, models, directory, nowMs, seen: () => catchUp(deps) };
+  const external = { ports, settings: caSettingsOf(settings) };
+  shutdown.add(startCertificateJobs({ ...common, authority, feed, leads, external }));
   shutdown.add(
     startExternalEnrolment({
-      ports: { ledger, keys, fetch, models, nowMs, seen: () => catchUp(deps) },
-      settings: caSettingsOf(settings),
+      ...external,
+      isAwaited: deps.certificateWaits.isAwaited,
       node,
       log,
       isActive: () => leads('crl'),

@@ -7,6 +7,7 @@ import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
+import type { ExternalOrders } from './reissue-externally.ts';
 import { reissueStep } from './reissue-job.ts';
 import { renewAuthorities, renewOpenPgpKeys, renewPeople } from './renewal.ts';
 
@@ -18,6 +19,7 @@ export interface CertificateJobOptions {
   readonly authority: CertificateAuthority;
   readonly models: ReadModels;
   readonly feed: ModelsFeed;
+  readonly external: ExternalOrders;
   readonly node: string;
   readonly nowMs: () => number;
   /** Whether this gateway is the one that runs the job. */

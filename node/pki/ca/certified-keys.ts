@@ -82,8 +82,8 @@ function publicKeyOf({ facts }: OwnKey): PublicKeyFacts {
  * are needed.
  *
  * An imported certificate takes precedence over one from the built-in CA and is used until it expires, because it
- * cannot be renewed automatically. One from the built-in CA must be valid for another `renewBeforeMs`. Among equals,
- * the latest expiry wins.
+ * cannot be renewed automatically. One from the built-in CA must be valid for another `renewBeforeMs`. The last one
+ * ordered from an external CA replaces all earlier ones. Among equals, the latest expiry wins.
  */
 export function currentSmimeKeys(
   models: ReadModels,
@@ -103,8 +103,10 @@ export function currentSmimeKeys(
   // Post-quantum keys are kept apart, because most recipients do not support them.
   const hasPostQuantumKey = ({ key }: CertifiedOwnKey): boolean => publicKeyOf(key).isPostQuantum;
   const classical = all.filter((item) => !hasPostQuantumKey(item));
-  const signature = best(classical, 'sign');
-  const encrypting = best(classical, 'encrypt');
+  const ordered = models.externalIssuing.latestOf(address.toLowerCase());
+  const since = ordered && models.certificates.get(ordered.sha256)?.firstPosition;
+  const signature = best(classical, 'sign', since ?? 0n);
+  const encrypting = best(classical, 'encrypt', since ?? 0n);
   if (!signature || !encrypting) return null;
   const alsoEncrypts = signature.certificate.facts.usages.includes('encrypt');
   const isOwnCa = (item: CertifiedOwnKey): boolean => item.certificate.origin === 'own-ca';
@@ -148,9 +150,14 @@ const certifiedKey = ({ certificate, key }: CertifiedOwnKey): CertifiedKey => ({
   certificate: certificate.facts.sha256,
 });
 
-function best(all: readonly CertifiedOwnKey[], usage: 'sign' | 'encrypt'): CertifiedOwnKey | undefined {
+function best(
+  all: readonly CertifiedOwnKey[],
+  usage: 'sign' | 'encrypt',
+  since = 0n,
+): CertifiedOwnKey | undefined {
   const rank = ({ certificate }: CertifiedOwnKey): number[] => [
     certificate.origin === 'own-ca' ? 0 : 1,
+    Number(certificate.firstPosition >= since),
     certificate.facts.notAfter,
     Number(certificate.firstPosition),
   ];

@@ -12,6 +12,11 @@ import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream, type Instant } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import {
+  certificateOf,
+  externalRequestDecider,
+  externalRequestStream,
+} from '#domain/pki/certificates/external-request.ts';
 import { isImported, keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
 import { domainOfKeys, domainSignerAddress } from '#domain/users/domain-keys.ts';
 import { mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
@@ -57,6 +62,8 @@ export interface ReissueOptions {
   readonly before: Instant;
   /** Certify the existing keys, for when only the old certificates were at fault. */
   readonly keepKeys: boolean;
+  /** The user's certificate from an external CA is new, and stays in use. */
+  readonly keepsOrdered?: boolean;
 }
 
 export type EnrolResult =
@@ -93,7 +100,15 @@ export async function enrolPerson(
     const { ocspUrl } = settings;
     const toCertify = { authority, profile, ocspUrl, address, keys, validKeys };
     created ??= await certifyPerson(ports, toCertify, batchMeta);
-    const drafts = await draftsFor(ports, created, person, enrolled.events, address, batchMeta);
+    const drafts = await draftsFor(
+      ports,
+      created,
+      person,
+      enrolled.events,
+      address,
+      batchMeta,
+      reissueOptions,
+    );
     if (!(await tryAppend(ports.ledger, drafts, { stream: personStream(address), version }, attempt))) {
       if (validKeys) created = null; // The keys that these were meant to supplement may have changed.
       continue;
@@ -116,13 +131,18 @@ async function draftsFor(
   enrolled: readonly PersonEvent[],
   address: string,
   meta: CommandMeta,
+  reissue: ReissueOptions | undefined,
 ): Promise<NewEvent[]> {
   const assigned: PersonEvent = { type: 'PersonEquippedWithSmime', smime: created.smime, at: meta.atMs };
   const events = [...enrolled, assigned];
   const drafts = events.map((event, i) => toNewEvent(personDecider, personStream(address), event, meta, i));
   drafts.push(...created.drafts(drafts.length));
   const old = person.status === 'enrolled' && person.smime;
-  const oldKeys = new Set(old ? keysOf(old).map(({ keyId }) => keyId) : []);
+  const request = await loadState(ports.ledger, externalRequestDecider, externalRequestStream(address));
+  // The new keys only supplement a certificate from an external CA, unless they are meant to replace it.
+  const kept = reissue && !reissue.keepsOrdered ? null : certificateOf(request);
+  const replaced = old ? keysOf(old).filter(({ certificate }) => certificate !== kept) : [];
+  const oldKeys = new Set(replaced.map(({ keyId }) => keyId));
   for (const { keyId } of keysOf(created.smime)) oldKeys.delete(keyId);
   for (const keyId of oldKeys) drafts.push(...(await retireKey(ports, keyId, meta, drafts.length)));
   return drafts;

@@ -35,7 +35,7 @@ export interface ExpiryRow {
   /** The owner, or the setting that names the item. */
   readonly name: string;
   readonly endsAtMs: number;
-  /** When its validity began. Only for TLS server certificates. */
+  /** When its validity began. Only for TLS server certificates and those ordered from an external CA. */
   readonly beginsAtMs?: number;
 }
 
@@ -61,13 +61,17 @@ export function listExpiries(deps: ExpiryDeps, nowMs: number, partnersUntilMs: n
     .sort((a, b) => a.endsAtMs - b.endsAtMs);
 }
 
-function* userExpiries({ people, certificates }: ReadModels): Iterable<ExpiryRow> {
+function* userExpiries({ people, certificates, externalIssuing }: ReadModels): Iterable<ExpiryRow> {
   for (const { address, smime, openPgp } of people.people()) {
     for (const id of new Set([smime?.signature.certificate, smime?.encryption.certificate])) {
       const known = id === undefined ? null : certificates.get(id);
       if (!known) continue;
       const what = known.origin === 'own-ca' ? 'own-certificate' : 'own-imported-certificate';
-      yield rowOf(known, what, address);
+      const ordered = externalIssuing.latestOf(address);
+      yield {
+        ...rowOf(known, what, address),
+        ...(ordered && ordered.sha256 === id && { beginsAtMs: ordered.at }),
+      };
     }
     if (openPgp && openPgp.notAfter !== null) {
       const id = `openpgp/${openPgp.fingerprint}`;
@@ -185,7 +189,7 @@ const WARN_DAYS: Partial<Record<ExpiryRow['what'], number>> = {
   'own-list': 2, // CRLs are renewed four days before expiry, so something is wrong.
 };
 
-/** Of a TLS certificate's lifetime. ACME clients renew when a third is left, so by then renewal has failed. */
+/** Of a short-lived certificate's lifetime. It is renewed when a third is left, so by then renewal has failed. */
 const WARN_SHARE_MAX = 1 / 6;
 
 /** The items that an operator must act on now. */

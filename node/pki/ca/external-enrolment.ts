@@ -7,6 +7,7 @@
  * A draft is an event that has not been appended to the log yet.
  */
 
+import type { StoredEvent } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type Base64Url, fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
@@ -19,32 +20,37 @@ import {
   type ExternalRequestCommand,
   externalRequestDecider,
   externalRequestStream,
+  groupField,
   requestForIssuer,
+  unusableBecause,
 } from '#domain/pki/certificates/external-request.ts';
 import { type PersonRefusal, personDecider, personStream } from '#domain/users/person.ts';
 import type { DecryptionKey } from '#node/formats/crypto/cms/recipient-match.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import {
   appendWithRetry,
   type CommandMeta,
+  errorCode,
   execute,
+  isUnavailable,
   loadState,
   metaForStep,
   toNewEvent,
+  tryAppend,
 } from '#node/storage/ledger/execute.ts';
-import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts, CaSettings } from './ca-ports.ts';
 import { updatedSmimeKeys } from './certified-keys.ts';
-import type { EnrolmentPorts } from './connectors/connector.ts';
+import type { EnrolmentPorts, IssuerResponse } from './connectors/connector.ts';
 import { CONNECTORS } from './connectors/connectors.ts';
 import { addImportDrafts, issuerChain, matchesCsr } from './csr-response.ts';
+import { isAtLimit, namesOf, type OrderDeps } from './external-orders.ts';
 import { makePersonRequest } from './person-csr.ts';
 
-export interface IssuerPorts extends EnrolmentPorts, CaPorts {
+export interface IssuerPorts extends EnrolmentPorts, CaPorts, OrderDeps {
   readonly keys: CaPorts['keys'] & EnrolmentPorts['keys'];
-  readonly models: ReadModels;
   /** Resolves once the read models have caught up with the log. */
   readonly seen: () => Promise<void>;
 }
@@ -64,7 +70,9 @@ export type EnrolmentResult =
   /** `why` describes the obstacle. It is empty if the issuer just needs more time. */
   | { readonly kind: 'waits'; readonly askAtMs: number; readonly why: string }
   | { readonly kind: 'refused'; readonly why: string }
-  | { readonly kind: 'not-possible'; readonly refusal: PersonRefusal | 'not-our-domain' };
+  | { readonly kind: 'not-possible'; readonly refusal: OrderRefusal };
+
+type OrderRefusal = PersonRefusal | 'not-our-domain' | 'order-limit';
 
 type PendingRequest = Extract<ExternalRequest, { status: 'waiting' }>;
 
@@ -72,6 +80,16 @@ const BACKOFF_MIN_MS = 60_000;
 const BACKOFF_MAX_MS = 3_600_000; // Recovers within an hour of the issuer.
 const POLL_BACKOFF_MAX_MS = DAY_MS;
 const RETRY_DELAY_MAX_MS = 30 * DAY_MS; // Caps the time that a server may ask for.
+
+const SENDING_MS = 3 * 60_000;
+const RETRYING = 'retrying a failed request to an external CA';
+
+/** So that the jobs of a process do not both take the last order that the monthly limit allows. */
+const oneAtATime = concurrencyLimit(1);
+
+/** Whoever records a request also sends it, and a second copy might be charged for too. */
+export const isBeingSent = ({ since, askAt, resume }: PendingRequest, atMs: number): boolean =>
+  askAt === since && resume === '' && Math.abs(atMs - since) < SENDING_MS;
 
 export async function requestFromIssuer(
   ports: IssuerPorts,
@@ -88,20 +106,34 @@ export async function requestFromIssuer(
   if (state.status === 'waiting' && state.why === '' && state.askAt > meta.atMs) {
     return { kind: 'waits', askAtMs: state.askAt, why: '' };
   }
+  const sentElsewhere = { kind: 'waits', askAtMs: meta.atMs + SENDING_MS, why: '' } as const;
+  if (state.status === 'waiting' && isBeingSent(state, meta.atMs)) return sentElsewhere;
+  if (
+    state.status === 'waiting' &&
+    state.why !== '' &&
+    !(await claimRetry(ports, stream, stored, state, meta))
+  )
+    return sentElsewhere;
   const pending =
     state.status === 'waiting'
       ? state
-      : await createRequest(ports, settings, issuer, { ...person, address }, meta);
+      : await oneAtATime(() => createRequest(ports, settings, issuer, { ...person, address }, stored, meta));
+  if (pending === null) return sentElsewhere;
   if ('refusal' in pending) return { kind: 'not-possible', refusal: pending.refusal };
 
   const { request, renews, resume } = pending;
-  const response = await CONNECTORS[issuer.protocol].ask(ports, issuer, {
+  const enrolment = CONNECTORS[issuer.protocol].ask(ports, issuer, {
     address,
-    commonName: person.name,
+    ...namesOf(ports.directory.about(address), person.name),
     request: fromBase64Url(request),
     keyId: pending.keyId,
     previous: await renewable(ports, renews, address),
     resume,
+  });
+  // The CA may have issued, so an unexpected error must also delay the next attempt.
+  const response = await enrolment.catch((error: Error): IssuerResponse => {
+    if (isUnavailable(error)) throw error;
+    return { kind: 'failed', why: error.message };
   });
   const at = ports.nowMs();
   const submit = (command: ExternalRequestCommand) =>
@@ -124,13 +156,34 @@ export async function requestFromIssuer(
     }
     case 'issued': {
       const issued = readIssued(response.certificates, request, address, at);
-      if (issued.kind === 'useless') return refused(issued.why);
-      await recordIssued(ports, issued, { address, keyId: pending.keyId }, { ...meta, atMs: at });
+      if (issued.kind === 'useless') return refused(unusableBecause(issued.why));
+      try {
+        await recordIssued(ports, issued, { address, keyId: pending.keyId }, { ...meta, atMs: at });
+      } catch (error) {
+        if (isUnavailable(error) || errorCode(error) === 'version-conflict') throw error;
+        return refused(unusableBecause((error as Error).message)); // Asking again would only get another like it.
+      }
       await activateCertificate(ports, address, { ...meta, atMs: at });
       const { sha256, notAfterMs } = issued.own;
       return { kind: 'issued', certificate: sha256, notAfterMs };
     }
   }
+}
+
+/** An operator may retry a failed request at any time, so each retry is recorded first. Returns false if one is running. */
+async function claimRetry(
+  { ledger }: IssuerPorts,
+  stream: string,
+  stored: readonly StoredEvent[],
+  { why, resume, askAt: claimedUntil }: PendingRequest,
+  meta: CommandMeta,
+): Promise<boolean> {
+  const at = meta.atMs;
+  if (stored.at(-1)?.reason === RETRYING && at < claimedUntil) return false;
+  const claim = { type: 'ExternalRequestPutOff', askAt: at + SENDING_MS, why, resume, at } as const;
+  const claimMeta = { ...metaForStep(meta, 'retry'), reason: RETRYING };
+  const draft = toNewEvent(externalRequestDecider, stream, claim, claimMeta, 0);
+  return tryAppend(ledger, [draft], { stream, version: stored.length }, 0);
 }
 
 /** Backs off by a quarter each time, so that an issuer that takes days does not cause thousands of events. */
@@ -141,18 +194,20 @@ function nextAttemptAt(since: number, askAtMs: number | null, at: number): numbe
   return Math.round(Math.min(askAt, at + RETRY_DELAY_MAX_MS));
 }
 
-/** Records the request before sending it, because the certificate is useless if the key is lost. */
+/** Records the request before sending it, because the certificate is useless if the key is lost. Returns null if another was recorded since `stored` was read. */
 async function createRequest(
   ports: IssuerPorts,
   settings: CaSettings,
   issuer: ExternalIssuer,
   person: EnrolmentSubject,
+  stored: readonly StoredEvent[],
   meta: CommandMeta,
-): Promise<PendingRequest | { readonly refusal: PersonRefusal | 'not-our-domain' }> {
+): Promise<PendingRequest | { readonly refusal: OrderRefusal } | null> {
+  if (issuer.ordersPerMonth !== undefined) await ports.seen();
+  if (isAtLimit(ports.models, issuer, meta.atMs)) return { refusal: 'order-limit' };
   const { address, name, keepsRefusedKey } = person;
   const { url } = issuer;
   const stream = externalRequestStream(address);
-  const stored = await ports.ledger.readStream(stream);
   const before = foldStream(externalRequestDecider, stored);
   const state = requestForIssuer(before, url);
   const drafts = [];
@@ -168,9 +223,15 @@ async function createRequest(
     csr = { keyId: created.key.keyId, request: toBase64Url(created.request) };
     drafts.push(created.key.draft(1));
   }
-  const requested = { type: 'ExternallyRequested', ...csr, issuer: url, at: meta.atMs } as const;
+  const requested = {
+    type: 'ExternallyRequested',
+    ...csr,
+    issuer: url,
+    ...groupField(issuer),
+    at: meta.atMs,
+  } as const;
   drafts.unshift(toNewEvent(externalRequestDecider, stream, requested, metaForStep(meta, 'request'), 0));
-  await appendWithRetry(ports.ledger, drafts, { stream, version: stored.length });
+  if (!(await tryAppend(ports.ledger, drafts, { stream, version: stored.length }, 0))) return null;
   return externalRequestDecider.evolve(before, requested) as PendingRequest;
 }
 
@@ -193,7 +254,11 @@ async function renewable(
   return isSame && keyId !== null ? { keyId, certificate } : null;
 }
 
-async function activateCertificate(ports: IssuerPorts, address: string, meta: CommandMeta): Promise<void> {
+export async function activateCertificate(
+  ports: IssuerPorts,
+  address: string,
+  meta: CommandMeta,
+): Promise<void> {
   await ports.seen();
   const smime = updatedSmimeKeys(ports.models, address, meta.atMs);
   if (!smime) return;
@@ -219,11 +284,11 @@ function readIssued(
   const all = readableCertificates(certificates);
   const own = all.find((certificate) => matchesCsr(request, certificate));
   const unusable = (why: string) => ({ kind: 'useless', why }) as const;
-  if (!own) return unusable('the CA returned a certificate for a different key');
-  if (!bindsAddress(own, address)) return unusable(`the issued certificate does not contain ${address}`);
-  if (isCa(own) || !allowsMailUsage(own, 'sign'))
-    return unusable('the issued certificate is not valid for signing email');
-  if (own.notAfterMs <= atMs) return unusable('the issued certificate has already expired');
+  if (!own) return unusable('it is for a different key');
+  if (!bindsAddress(own, address)) return unusable(`it does not contain ${address}`);
+  if (isCa(own) || !allowsMailUsage(own, 'sign')) return unusable('it is not valid for signing email');
+  if (own.notAfterMs <= atMs) return unusable('it has already expired');
+  if (own.notBeforeMs > atMs + DAY_MS) return unusable('it is not valid yet');
   return { kind: 'good', own, issuers: issuerChain(own, all).filter(isCa) };
 }
 

@@ -3,6 +3,7 @@
  *
  * No local state is needed to resume: after a restart or on another gateway, the job continues with the users who have
  * no new certificate. Each user gets ATTEMPTS_MAX attempts before being listed in the report as failed.
+ * An external CA gets one order for each user, and the reissue lasts until it has responded to all of them.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -13,16 +14,17 @@ import {
   type ReissueFailure,
   reissueDecider,
 } from '#domain/pki/certificates/reissue.ts';
-import { keysOf } from '#domain/users/person.ts';
+import { keysOf, type SmimeKeys } from '#domain/users/person.ts';
 import { type CommandMeta, execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { EnrolledPerson } from '#projections/people.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { certificatesToRevoke, peopleToReissue } from '#projections/reissue-work.ts';
+import { certificatesToRevoke, orderedToRevoke, peopleToReissue } from '#projections/reissue-work.ts';
 import type { CaPorts } from './ca-ports.ts';
 import type { CertificateAuthority } from './certificate-authority.ts';
 import { issuedAt } from './key-status.ts';
+import { type ExternalOrders, orderFor, type Route, routesFor } from './reissue-externally.ts';
 import { revokeMany } from './revoke-certificate.ts';
 
 const BATCH_SIZE = 8; // A pause takes effect between batches. Large enough to keep the key generation pool busy.
@@ -35,6 +37,7 @@ export interface ReissuePorts {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append' | 'head'>;
   readonly authority: Pick<CertificateAuthority, 'enrol' | 'ensureCrl'>;
   readonly models: ReadModels;
+  readonly external: ExternalOrders;
   readonly feed: Pick<ModelsFeed, 'reached'>;
   readonly node: string;
   readonly nowMs: () => number;
@@ -43,6 +46,9 @@ export interface ReissuePorts {
 }
 
 type Running = Extract<Reissue, { status: 'running' }>;
+
+const certificatesOf = (smime: SmimeKeys | null): string[] =>
+  smime ? keysOf(smime).map(({ certificate }) => certificate) : [];
 
 /** The returned function performs one unit of work, and returns false if there is nothing to do now. */
 export function reissueStep(ports: ReissuePorts): () => Promise<boolean> {
@@ -67,45 +73,67 @@ export function reissueStep(ports: ReissuePorts): () => Promise<boolean> {
     await feed.reached((await ledger.head()).position);
     const { plan, people } = reissue;
     const pending = [...peopleToReissue(models, plan.scope, begunAt, issuedAt)];
-    const next = pending.filter(({ address }) => (attempts.get(address)?.count ?? 0) < ATTEMPTS_MAX);
+    const routes = await routesFor(ports.external, pending, begunAt);
+    for (const route of routes)
+      if (route.kind === 'failed')
+        attempts.set(route.person.address, { count: ATTEMPTS_MAX, why: route.why });
+    const next = routes.filter(({ person }) => (attempts.get(person.address)?.count ?? 0) < ATTEMPTS_MAX);
     const done = people - pending.length;
     if (next.length > 0 && !reissue.firstIsDone && done >= (plan.first ?? 0)) {
       await submit({ type: 'PauseReissue', after: 'first-stage', at: nowMs() });
       return false;
     }
     if (next.length > 0) {
-      const stage = reissue.firstIsDone ? BATCH_SIZE : Math.min(BATCH_SIZE, (plan.first ?? 0) - done);
-      await issueFor(reissue, next.slice(0, stage));
-      return true;
+      const begun = done + next.filter(({ kind }) => kind === 'ordered').length;
+      const stage = reissue.firstIsDone ? BATCH_SIZE : Math.min(BATCH_SIZE, (plan.first ?? 0) - begun);
+      const ready = next.filter(({ kind }) => kind === 'built-in' || kind === 'order');
+      const batch = ready.slice(0, Math.max(0, stage));
+      await issueFor(reissue, batch);
+      return batch.length > 0;
     }
     if (plan.revoke !== 'never' && (await revokeOld(reissue, pending))) return true;
     await authority.ensureCrl(meta());
-    const failed = [...attempts].map(([address, { why }]): ReissueFailure => ({ address, why }));
+    const failed = pending.map(
+      ({ address }): ReissueFailure => ({ address, why: attempts.get(address)?.why ?? '' }),
+    );
     const reported = failed.slice(0, REPORTED_FAILURES_MAX);
     await submit({ type: 'EndReissue', done, failed: reported, cancelled: false, at: nowMs() });
     return false;
   };
 
-  async function issueFor({ plan }: Running, batch: readonly EnrolledPerson[]): Promise<void> {
+  async function issueFor({ plan }: Running, batch: readonly Route[]): Promise<void> {
     const fromMs = nowMs();
-    const before = new Map(batch.map(({ address, smime }) => [address, smime]));
+    const before = new Map(batch.map(({ person: { address, smime } }) => [address, smime]));
+    const note = async (address: string, outcome: Promise<string | null>): Promise<void> => {
+      const why = await outcome.catch((error: Error) => error.message);
+      if (why === null) attempts.delete(address);
+      else attempts.set(address, { count: (attempts.get(address)?.count ?? 0) + 1, why });
+    };
     await Promise.all(
-      batch.map(async ({ address, name }) => {
-        const reissueOptions = { before: begunAt, keepKeys: plan.keepKeys };
-        const why = await authority
-          .enrol({ address, name, atFirstNeed: true, reissue: reissueOptions }, meta())
-          .then(
-            (result) => (result.kind === 'done' ? null : result.refusal),
-            (error: Error) => error.message,
-          );
-        if (why === null) attempts.delete(address);
-        else attempts.set(address, { count: (attempts.get(address)?.count ?? 0) + 1, why });
+      batch.map(async (route) => {
+        if (route.kind !== 'built-in') return;
+        const { person, keepsOrdered } = route;
+        const { address, name } = person;
+        const reissue = { before: begunAt, keepKeys: plan.keepKeys && !keepsOrdered, keepsOrdered };
+        const enrolled = authority.enrol({ address, name, atFirstNeed: true, reissue }, meta());
+        await note(
+          address,
+          enrolled.then((result) => (result.kind === 'done' ? null : result.refusal)),
+        );
       }),
     );
+    for (const route of batch)
+      if (route.kind === 'order')
+        await note(route.person.address, orderFor(ports.external, route, begunAt, meta()));
     if (plan.revoke === 'at-once') {
-      const old = [...before].flatMap(([address, smime]) =>
-        smime && !attempts.has(address) ? keysOf(smime).map(({ certificate }) => certificate) : [],
-      );
+      await feed.reached((await ledger.head()).position);
+      // A certificate that an external CA replaces later is revoked at the end.
+      const old = [...before].flatMap(([address, smime]) => {
+        const inUse = certificatesOf(models.people.person(address)?.smime ?? smime);
+        const ordered = models.externalIssuing.latestOf(address);
+        if (ordered && ordered.at >= begunAt) inUse.push(ordered.sha256);
+        return certificatesOf(smime).filter((sha256) => !inUse.includes(sha256));
+      });
       const known = [...new Set(old)].flatMap((sha256) => models.certificates.get(sha256) ?? []);
       const unrevoked = known.filter(({ status }) => status === 'known');
       await revokeMany(ports.ca, unrevoked, plan.reason, meta());
@@ -117,9 +145,10 @@ export function reissueStep(ports: ReissuePorts): () => Promise<boolean> {
   /** Skips users who got no new certificate, since partners still need the old one. Returns true if there may be more. */
   async function revokeOld({ plan }: Running, failed: readonly EnrolledPerson[]): Promise<boolean> {
     const skipped = new Set(failed.map(({ address }) => address));
-    const old = [...certificatesToRevoke(models, plan.scope, begunAt, nowMs(), issuedAt)].filter(
-      ({ facts }) => !facts.addresses.some((address) => skipped.has(address)),
-    );
+    const old = [
+      ...certificatesToRevoke(models, plan.scope, begunAt, nowMs(), issuedAt),
+      ...orderedToRevoke(models, plan.scope, begunAt, nowMs()),
+    ].filter(({ facts }) => !facts.addresses.some((address) => skipped.has(address)));
     await revokeMany(ports.ca, old.slice(0, REVOKE_BATCH_SIZE), plan.reason, meta());
     return old.length > 0;
   }

@@ -146,11 +146,20 @@ describe('the internal CA page', () => {
     await stage.shot('connect DigiCert');
     await page.getByRole('combobox', { name: 'Product' }).click();
     await page.getByRole('option', { name: 'Secure Email for Individual' }).click();
+    await page.getByText('This will place 120 orders').scrollIntoViewIfNeeded();
+    await stage.shot('the orders of a connection');
     await page.getByLabel('Reason').fill('contract 14');
     await stage.accessible('connect DigiCert');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByText('https://www.digicert.com').waitFor();
     await page.getByText('Product: secure_email_mailbox').waitFor();
+    await page.getByText('Orders this month: 13 of 100').waitFor();
+    await page.getByText('serial number 1c9e07d2').scrollIntoViewIfNeeded();
+    await stage.shot('an outstanding revocation');
+    await page.getByRole('button', { name: 'Mark as revoked' }).click();
+    await page.getByLabel('Reason').fill('revoked in the portal');
+    await page.getByRole('dialog').getByRole('button', { name: 'Mark as revoked' }).click();
+    await page.getByText('serial number 1c9e07d2').waitFor({ state: 'detached' });
   });
 
   it('reissues all certificates, with progress and a pause', async () => {

@@ -112,3 +112,65 @@ it('SCEP: enrols a user on request, and another after her first message', async 
     () => gateway.output(),
   );
 });
+
+it('a first message waits for the public certificate, which is revoked when its user leaves', async (t) => {
+  const server = await digicertServer();
+  t.after(() => server.close());
+  await addOurDomain(gateway, 'wait.example');
+  const connect = [
+    'ca',
+    'connect',
+    'wait.example',
+    server.url,
+    '--protocol',
+    'digicert',
+    '--reason',
+    'contract',
+  ];
+  connect.push('--ca-file', file('wait.pem', server.trust), '--product', 'secure_email_mailbox');
+  const key = ['--password-file', file('wait-key', DIGICERT.apiKey)];
+  assert.match(await run(...connect, ...key, '--while-pending', 'wait'), /^0 /);
+  assert.match(await run(...connect, '--orders-per-month', '1'), /^0 /);
+  const [from, to] = ['eve@wait.example', 'ida@partner.example'];
+  const partner = opensslPartner(to);
+  t.after(() => partner.remove());
+  const base64 = partner.certificate.toString('base64');
+  await gateway.admin.change('certificates.import', { fileName: 'ida.pem', base64, reason: 'test' });
+  const mail = `From: ${from}\r\nTo: ${to}\r\nSubject: hello\r\n\r\nhello\r\n`;
+  await submit(gateway.insidePort, { from, to: [to], mail });
+  const { text } = await gateway.arrival(to);
+  // Only the root is given, so the message must contain the intermediate certificate.
+  const root = file('public-root.pem', server.authority.root.toString());
+  const signed = partner.run(['cms', '-decrypt', '-recip', 'cert.pem', '-inkey', 'key.pem'], text);
+  partner.run(['cms', '-verify', '-CAfile', root], signed);
+  assert.match(await run('ca', 'connections'), /wait\.example .* 1 of 1/);
+  assert.match(await run('reissue', 'count', '--domain', 'wait.example'), /place 1 order .* holds back 1/);
+  assert.match(
+    await run('keys', 'request', from, '--send', '--reason', 'test'),
+    /^[1-9] .*monthly limit on orders/,
+  );
+
+  server.intercept = () => ({ status: 503, headers: { 'retry-after': '3600' } });
+  assert.match(await run('users', 'remove', from, '--reason', 'left'), /^0 /);
+  const hasAlert = async (): Promise<boolean> =>
+    JSON.stringify(await gateway.admin.query('status.overview')).includes('ca-revocation-failed');
+  await until(hasAlert, 60_000, () => gateway.output());
+  const [id = ''] = /smime\/\w+/.exec(await run('ca', 'revocations')) ?? [];
+  assert.match(await run('ca', 'confirm-revocation', id, '--reason', 'done in the portal'), /^0 /);
+  await until(
+    async () => !(await hasAlert()),
+    60_000,
+    () => gateway.output(),
+  );
+
+  server.intercept = null;
+  assert.match(await run(...connect, '--orders-per-month', 'none'), /^0 /);
+  const issued = await run('keys', 'request', 'fay@wait.example', '--send', '--reason', 'test');
+  const revoke = ['certs', 'revoke', /smime\/\w+/.exec(issued)?.[0] ?? '', '--reason', 'lost'];
+  assert.match(await run(...revoke), /^0 /);
+  await until(
+    () => server.orders[1]?.state === 'revoked',
+    60_000,
+    () => gateway.output(),
+  );
+});

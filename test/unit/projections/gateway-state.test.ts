@@ -502,7 +502,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 38, shape: '8b99d9f1ba4cb3e8d8574eb756402c7c3ca39f1449d9e5fff1b40bbd47413d49' },
+      { format: 39, shape: '947ddb587aafe666821cd6e72aaa14b69b35a99458f4273cec876b9a132ba481' },
     );
   });
 });

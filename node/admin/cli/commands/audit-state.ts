@@ -43,6 +43,7 @@ const SECTIONS: Readonly<Record<StateSection, readonly [title: string, fields: s
   noticeTexts: ['notice texts', 'id'],
   timeStampServers: ['time-stamping servers', 'id user policy'],
   externalIssuers: ['external CAs', 'id protocol url user'],
+  externalRevocations: ['revocations at external CAs', 'id state by why'],
   externalRequests: ['requests to external CAs', 'id state issuer why'],
   cloudServers: ['cloud mail servers', 'id kind domains returns'],
   devices: ['devices and relays', 'id senders isOn'],

@@ -15,12 +15,35 @@ import {
   reason,
   reasonRequired,
   required,
+  UsageError,
 } from '../core/command.ts';
 import { listRows, mutate } from '../core/handlers.ts';
-import { formatDate, formatTime, printable, singleLines, table, writePrivate } from '../core/output.ts';
-import { base64File, oneOf, out, passwordFile, serverCaFile, unchecked, valueType } from '../core/values.ts';
+import {
+  formatDate,
+  formatTime,
+  plural,
+  printable,
+  singleLines,
+  table,
+  writePrivate,
+} from '../core/output.ts';
+import {
+  base64File,
+  integer,
+  oneOf,
+  orNull,
+  out,
+  passwordFile,
+  serverCaFile,
+  unchecked,
+  valueType,
+  yesNo,
+} from '../core/values.ts';
+
+const CONFIRMED_MAX = 100; // Per call.
 
 const domain = arg("DOMAIN|'*'");
+const group = option('NAME', 'The connection for the members of this group');
 const keyFile = {
   args: { file: arg(base64File) },
   options: { passwordFile: required(passwordFile, 'File that contains the password of FILE'), reason },
@@ -36,6 +59,14 @@ const trustCommand = (trust: 'trusted' | 'distrusted', summary: string, done: st
       print({ id, trust }, done);
     },
   });
+
+export function describeForecast(
+  { orders, overLimit }: Output<'issuers.forecast'>,
+  verb: 'will' | 'would',
+): string {
+  const limited = overLimit > 0 ? `; the monthly limit holds back ${overLimit} of them` : '';
+  return `this ${verb} place ${plural(orders, 'order')} with an external CA${limited}`;
+}
 
 function describeState({ revoked, issues, key }: Output<'authorities.list'>[number]): string {
   if (revoked) return 'revoked';
@@ -186,12 +217,14 @@ export const commands: Commands = {
         rows,
         table(rows, {
           domain: (r) => r.domain,
+          group: (r) => r.group ?? null,
           protocol: (r) => r.protocol,
           server: (r) => r.url,
           user: (r) => r.user,
           product: (r) => r.product ?? null,
           certificates: (r) => r.issued,
           pending: (r) => r.waiting,
+          'this month': (r) => `${r.ordersThisMonth}${r.ordersPerMonth ? ` of ${r.ordersPerMonth}` : ''}`,
         }),
         rows.map(({ problems, moreProblems }) =>
           singleLines(
@@ -206,7 +239,7 @@ export const commands: Commands = {
   'ca connect': command({
     summary: "Let an external CA issue the certificates of a domain's users",
     details:
-      'With acme, swisssign or digicert, you agree to the terms of the CA, which may charge for each certificate.',
+      'With acme, swisssign or digicert, you agree to the terms of the CA, which may charge for each certificate. --order-for, --orders-per-month, --while-pending and --auto-revoke keep their values if you omit them.',
     args: { domain, url: arg('URL') },
     options: {
       protocol: option(oneOf(ISSUER_PROTOCOLS), 'Enrolment protocol', 'est'),
@@ -223,17 +256,44 @@ export const commands: Commands = {
         'Client certificate and key for an EST server',
       ),
       caFile: serverCaFile,
+      group: option('NAME', 'Only for the members of this group'),
+      orderFor: option(
+        oneOf(['senders', 'known-senders', 'known-users']),
+        'Every sender; only senders named by an operator, directory or list; or all such users at once',
+      ),
+      ordersPerMonth: option(
+        orNull(integer(1)),
+        'Most orders in a calendar month; 100 for a new swisssign or digicert connection',
+      ),
+      whilePending: option(
+        oneOf(['internal-ca', 'wait']),
+        "What a user's mail does until the certificate arrives",
+      ),
+      autoRevoke: option(
+        yesNo,
+        'Have the CA revoke certificates when users leave or you revoke them; initially yes, except for est and acme',
+      ),
       dryRun: flag(
-        "Only test the connection, and list the CA's products or fingerprints; not for est or acme",
+        "Only count the orders; except for est and acme, also test the connection and list the CA's products or fingerprints",
       ),
       reason: reasonRequired('unless --dry-run is given'),
     },
-    async run({ api, print }, { passwordFile: password, caFile: trust, dryRun, reason, ...input }) {
+    async run({ api, print }, { passwordFile: password, caFile: trust, dryRun, reason, ...rest }) {
+      const { ordersPerMonth, whilePending, orderFor, autoRevoke, ...input } = rest;
+      const policy = { ordersPerMonth, whilePending, orderFor, autoRevoke };
+      const { domain, group, protocol, url } = input;
+      const forecast = await api.issuers.forecast.query({
+        connection: { domain, group, protocol, url, ...policy },
+      });
+      if (dryRun && (protocol === 'est' || protocol === 'acme')) {
+        print(forecast, 'nothing was tested, saved or ordered', describeForecast(forecast, 'would'));
+        return true;
+      }
       if (dryRun) {
         const result = await api.issuers.test.mutate({ ...input, password, trust });
         const { problem, choices } = result;
         print(
-          result,
+          { ...result, ...forecast },
           problem === null
             ? 'the CA responded; nothing was saved or ordered'
             : `failed: ${printable(problem)}`,
@@ -243,11 +303,16 @@ export const commands: Commands = {
               value: (r) => r.id,
               name: (r) => r.name,
             }),
+          describeForecast(forecast, 'would'),
         );
         return problem === null;
       }
-      await api.issuers.set.mutate({ ...input, password, trust, reason: need(reason, 'reason') });
-      print({ domain: input.domain }, 'done; test it with: sealgate keys request ADDRESS --send');
+      await api.issuers.set.mutate({ ...input, ...policy, password, trust, reason: need(reason, 'reason') });
+      print(
+        { domain, ...forecast },
+        'done; test it with: sealgate keys request ADDRESS --send',
+        forecast.orders > 0 && describeForecast(forecast, 'will'),
+      );
       return true;
     },
   }),
@@ -255,7 +320,35 @@ export const commands: Commands = {
   'ca disconnect': command({
     summary: "Issue with the gateway's own CA again; existing certificates stay in use",
     args: { domain },
-    options: { reason },
+    options: { group, reason },
     run: mutate((api) => api.issuers.remove, 'done'),
+  }),
+
+  'ca revocations': command({
+    summary: 'List the certificates that external CAs have yet to revoke',
+    supportsAt: true,
+    run: listRows((api) => api.issuers.revocations.query(), {
+      id: (r) => r.id.slice(0, 'smime/'.length + 12),
+      user: (r) => r.address,
+      serial: (r) => r.serial,
+      server: (r) => r.url,
+      problem: (r) => r.why || 'not attempted yet',
+    }),
+  }),
+
+  'ca confirm-revocation': command({
+    summary: 'Record that you have revoked a certificate at the external CA yourself',
+    args: { id: arg('ID|all') },
+    options: { reason },
+    async run({ api, print }, { id, reason }) {
+      const outstanding = await api.issuers.revocations.query();
+      const rows = outstanding.filter((row) => (id === 'all' ? row.why !== '' : row.id.startsWith(id)));
+      if (rows.length === 0 || (id !== 'all' && rows.length > 1))
+        throw new UsageError('give the ID of one of the certificates that `sealgate ca revocations` lists');
+      const ids = rows.map((row) => row.id);
+      for (let from = 0; from < ids.length; from += CONFIRMED_MAX)
+        await api.issuers.confirmRevocations.mutate({ ids: ids.slice(from, from + CONFIRMED_MAX), reason });
+      print({ ids }, `recorded for ${plural(ids.length, 'certificate')}`);
+    },
   }),
 };

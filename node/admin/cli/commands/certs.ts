@@ -240,10 +240,19 @@ export const commands: Commands = {
       ),
       reason,
     },
-    run: (context, { revocationReason: why, ...input }) =>
-      changeCertificate(context, input.id, (id) =>
-        context.api.certificates.revoke.mutate({ ...input, id, why }),
-      ),
+    async run({ api, print }, { revocationReason: why, ...input }) {
+      const id = await resolveId(api, input.id);
+      await api.certificates.revoke.mutate({ ...input, id, why });
+      const { revocationAtCa } = await api.certificates.get.query({ id });
+      print(
+        { id, revocationAtCa },
+        'done',
+        revocationAtCa === 'outstanding' &&
+          'The external CA has not revoked it yet. See: sealgate ca revocations',
+        revocationAtCa === 'not-requested' &&
+          'It is revoked only on this gateway. Have the external CA revoke it too.',
+      );
+    },
   }),
 
   'certs conflicts': command({

@@ -15,6 +15,7 @@ import {
 import { listRows, mutate } from '../core/handlers.ts';
 import { formatTime, plural } from '../core/output.ts';
 import { digits, unchecked } from '../core/values.ts';
+import { describeForecast } from './ca.ts';
 
 type Profile = Input<'issuance.setProfile'>['profile'];
 type ReissuePlan = Input<'issuance.beginReissue'>;
@@ -129,7 +130,12 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }, input) {
       const count = await api.issuance.countReissue.query({ scope: parseScope(input) });
-      print({ people: count }, plural(count, 'user'));
+      const forecast = await api.issuers.forecast.query({ reissue: parseScope(input) });
+      print(
+        { people: count, ...forecast },
+        plural(count, 'user'),
+        forecast.orders > 0 && describeForecast(forecast, 'would'),
+      );
     },
   }),
 
@@ -155,8 +161,13 @@ export const commands: Commands = {
     async run({ api, print }, input) {
       const { keepKeys, revoke, revocationReason: why, perMinute = null, first = null, reason } = input;
       const plan = { scope: parseScope(input), keepKeys, revoke, why, perMinute, first, reason };
+      const forecast = await api.issuers.forecast.query({ reissue: plan.scope });
       await api.issuance.beginReissue.mutate(plan);
-      print(plan, 'started; see: sealgate reissue');
+      print(
+        plan,
+        'started; see: sealgate reissue',
+        forecast.orders > 0 && describeForecast(forecast, 'will'),
+      );
     },
   }),
 

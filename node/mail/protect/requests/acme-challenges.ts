@@ -5,12 +5,10 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
-import { issuerOfAddress } from '#domain/pki/certificates/external-issuers.ts';
 import {
   type ExternalRequest,
   externalRequestDecider,
   externalRequestStream,
-  requestForIssuer,
 } from '#domain/pki/certificates/external-request.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { ChallengeMail, Requests } from '#node/mail/protect/pipeline/contracts/requests.ts';
@@ -20,6 +18,7 @@ import {
   type StoredOrder,
   writeOrder,
 } from '#node/pki/ca/connectors/acme-order.ts';
+import { pendingAt } from '#node/pki/ca/external-orders.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ProtectContext } from '../context/context.ts';
@@ -46,9 +45,8 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
 
   /** Returns null unless the address has a pending request to an ACME CA. */
   function pendingRequestOf(address: string): Waiting | null {
-    const issuer = issuerOfAddress(models.externalIssuing.issuers, address);
-    if (issuer?.protocol !== 'acme') return null;
-    const request = requestForIssuer(models.externalIssuing.requestOf(addressKey(address)), issuer.url);
+    if (pendingAt(models, address)?.protocol !== 'acme') return null;
+    const request = models.externalIssuing.requestOf(addressKey(address));
     return request.status === 'waiting' ? request : null;
   }
 

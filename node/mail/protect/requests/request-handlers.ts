@@ -38,6 +38,7 @@ import type {
 } from '../pipeline/contracts/requests.ts';
 import type { MailboxHandler } from '../webmail/mailbox-requests.ts';
 import type { ChallengeHandler } from './acme-challenges.ts';
+import type { CertificateWaits } from './await-certificate.ts';
 import { entitledKeys } from './entitled-keys.ts';
 import { type PolicyScope, policyScopeOf } from './policy-scope.ts';
 import { absenceOf, partnerKeysOf, recipientKeys } from './recipient-facts.ts';
@@ -64,6 +65,8 @@ export interface HandlerPorts extends Pick<ProtectContext, 'models' | 'nowMs' | 
   readonly timeStamp: TimeStampProvider;
   readonly findDeliveries: FindDeliveries;
   readonly challenges: ChallengeHandler;
+  /** If absent, no message waits for a certificate. */
+  readonly certificateWaits?: Pick<CertificateWaits, 'check'>;
   /** The organisation that a listener is bound to; null if it is shared. */
   readonly organisationOfListener: (listener: string) => string | null;
 }
@@ -85,8 +88,11 @@ export function createRequestHandler(
       await ports.directory.ask(addresses);
       return null;
     },
-    signingKeys: (params) => signingKeysOf(ports, params),
-    keysToSend: (params) => keysToSend(ports, params.address, params.kinds),
+    signingKeys: (params) => signingKeysFor(ports, params),
+    keysToSend: async ({ address, kinds, ...message }) => {
+      if (kinds.includes('smime')) await signingKeysFor(ports, { address, method: 'smime', ...message });
+      return keysToSend(ports, address, kinds);
+    },
     signer: (params) => validateSigner(ports, params),
     timeStamp: (params) => ports.timeStamp(params),
     announced: async (params) => {
@@ -135,6 +141,17 @@ export function createRequestHandler(
     if (!Object.hasOwn(handlers, request)) throw new Error(`unknown request: ${request}`);
     return handlers[request as keyof Handlers](params as never);
   };
+}
+
+async function signingKeysFor(
+  ports: HandlerPorts,
+  request: Requests['signingKeys'][0],
+): Promise<Requests['signingKeys'][1]> {
+  const { address, receivedAtMs } = request;
+  const keys = await signingKeysOf(ports, request);
+  if (keys.smime && receivedAtMs !== undefined)
+    await ports.certificateWaits?.check(address, keys.smime.keyId, receivedAtMs);
+  return keys;
 }
 
 /** While the clock is in doubt, `query.atMs` is the latest possible time, and the result must also hold at the earliest. */

@@ -13,6 +13,9 @@ const NO_TIME_STAMP = 'no-time-stamp-yet';
 /** A directory lookup that a rule depends on is unanswered (node/mail/protect/pipeline/plan/pending-lookups.ts). */
 const PERSON_UNKNOWN = 'person-unknown-yet';
 
+/** The sender's certificate is pending at an external CA (node/mail/protect/requests/await-certificate.ts). */
+export const CERTIFICATE_PENDING = 'certificate-pending';
+
 /** Lazily loaded modules may be missing during an upgrade. */
 const CODE_MISSING: readonly string[] = ['MODULE_NOT_FOUND', 'ERR_MODULE_NOT_FOUND'];
 
@@ -25,7 +28,7 @@ const TRANSIENT: ReadonlySet<string> = new Set([
   ...CODE_MISSING,
   'no-such-method', // Another process still runs the previous version until it is restarted.
   ...['disconnected', 'unavailable', 'unresolved', 'queue-full', 'queue-broken'],
-  ...[NO_TIME_STAMP, PERSON_UNKNOWN, LOOKUP_PENDING],
+  ...[NO_TIME_STAMP, PERSON_UNKNOWN, LOOKUP_PENDING, CERTIFICATE_PENDING],
   ...['ENOSPC', 'EDQUOT', 'EIO', 'EROFS', 'EMFILE', 'ENFILE', 'ENOENT'],
 ]);
 
@@ -37,6 +40,7 @@ const SELF_EXPLANATORY: ReadonlySet<string> = new Set([
   NO_TIME_STAMP,
   PERSON_UNKNOWN,
   LOOKUP_PENDING,
+  CERTIFICATE_PENDING,
   'unavailable',
 ]);
 

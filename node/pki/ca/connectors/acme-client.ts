@@ -8,7 +8,7 @@ import { createHash, createHmac, createPrivateKey, type JsonWebKey, type KeyObje
 import { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { AcmeAccount, ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
-import type { ConnectorPorts, IssuerResponse } from './connector.ts';
+import type { ConnectorPorts, IssuerFailure } from './connector.ts';
 import { type HttpResponse, retryAfter, shortLine } from './connector.ts';
 
 const TIMEOUT_MS = 30_000; // A CA may have to query a directory and an HSM.
@@ -18,8 +18,8 @@ const NONCES_TRIED_MAX = 3; // §6.5: each rejection brings a new nonce. A serve
 type AcmeServer = Pick<ExternalIssuer, 'url' | 'trust' | 'user'>;
 
 export class AcmeError extends Error {
-  readonly answer: IssuerResponse;
-  constructor(response: Exclude<IssuerResponse, { kind: 'issued' | 'later' }>) {
+  readonly answer: IssuerFailure;
+  constructor(response: IssuerFailure) {
     super(response.why);
     this.answer = response;
   }

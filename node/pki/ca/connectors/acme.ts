@@ -7,6 +7,7 @@
  * reading the authorization may trigger another email.
  */
 import { z } from 'zod';
+import type { RevocationReason } from '#domain/pki/certificates/certificate.ts';
 import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import {
   AcmeError,
@@ -28,6 +29,14 @@ const ORDER_POLL_MS = 10_000; // Time for the reply to arrive, or for the certif
 /** Problems that are not specific to this user (RFC 8555 §6.7). */
 const SERVER_PROBLEMS =
   /^(?:rateLimited|serverInternal|unsupportedIdentifier|unauthorized|accountDoesNotExist|externalAccountRequired|userActionRequired)$/;
+
+/** RFC 5280 §5.3.1: the reasons that a subscriber may give. */
+const REASON_CODES: Partial<Record<RevocationReason, number>> = {
+  keyCompromise: 1,
+  affiliationChanged: 3,
+  superseded: 4,
+  cessationOfOperation: 5,
+};
 
 const orderSchema = z.object({
   status: z.enum(['pending', 'ready', 'processing', 'valid', 'invalid']),
@@ -68,6 +77,27 @@ const ask: Connector['ask'] = async (ports, issuer, request) => {
   }
 };
 
+/** RFC 8555 §7.6, signed by the account that placed the order. */
+const revoke: NonNullable<Connector['revoke']> = async (ports, issuer, { certificate, reason }) => {
+  if (!issuer.account) throw new Error('the ACME CA has no account');
+  try {
+    const session = await openSession(ports, issuer, issuer.account);
+    if (!session.revokeCert) return { kind: 'refused', why: 'the ACME server does not offer revocation' };
+    const request = { certificate: Buffer.from(certificate.der).toString('base64url') };
+    let reply = await session.post(session.revokeCert, { ...request, reason: REASON_CODES[reason] });
+    if (!reply.ok && reply.problem.type === 'badRevocationReason')
+      reply = await session.post(session.revokeCert, request);
+    if (reply.ok || reply.problem.type === 'alreadyRevoked') return { kind: 'revoked' };
+    const { problem } = reply;
+    // `unauthorized` concerns only this certificate here.
+    if (problem.status < 500 && problem.status !== 429) return { kind: 'refused', why: problem.why };
+    throw toAcmeError(problem);
+  } catch (error) {
+    if (error instanceof AcmeError) return error.answer;
+    throw error;
+  }
+};
+
 /** Validates the directory URL that the CA publishes. */
 function addressOf(input: string): string | null {
   const url = URL.parse(input.trim());
@@ -75,7 +105,7 @@ function addressOf(input: string): string | null {
   return url.href;
 }
 
-export const acme: Connector = { settings: { user: 'optional' }, addressOf, ask };
+export const acme: Connector = { settings: { user: 'optional' }, addressOf, ask, revoke };
 
 async function resumeOrder(attempt: Attempt): Promise<IssuerResponse> {
   const { session, enrolment } = attempt;

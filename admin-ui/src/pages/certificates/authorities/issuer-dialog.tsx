@@ -1,6 +1,6 @@
 /** Connects an external CA to a mail domain, or edits the connection. */
 
-import { FileInput, PasswordInput, Select, TextInput } from '@mantine/core';
+import { FileInput, NumberInput, PasswordInput, Select, Switch, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -12,6 +12,7 @@ import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { LongText } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { DomainSelect } from './domain-select.tsx';
+import { OrderForecast } from './order-forecast.tsx';
 
 type Protocol = IssuerRow['protocol'];
 type Setting = 'product' | 'organisationId' | 'fingerprint' | 'caName' | 'challengeUrl';
@@ -39,6 +40,10 @@ const PROTOCOLS: Record<Protocol, { label: string; url: string; isVendor?: true;
   },
 };
 
+const VENDOR_LIMIT = 100;
+const ORDER_FOR = ['senders', 'known-senders', 'known-users'] as const;
+const WHILE_PENDING = ['internal-ca', 'wait'] as const;
+
 interface DialogProps {
   /** Null for a new issuer. */
   readonly row: IssuerRow | null;
@@ -61,6 +66,11 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       fingerprint: row?.fingerprint ?? '',
       caName: row?.caName ?? '',
       challengeUrl: row?.challengeUrl ?? '',
+      group: row?.group ?? '',
+      orderFor: (row?.orderFor ?? 'senders') as (typeof ORDER_FOR)[number],
+      whilePending: row?.whilePending ?? 'internal-ca',
+      ordersPerMonth: (row?.ordersPerMonth ?? '') as number | string,
+      autoRevoke: row?.autoRevoke ?? false,
       file: null as File | null,
       identity: null as File | null,
     },
@@ -73,8 +83,12 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
   const url = values.url.trim();
   const hasUser = protocol === 'scep' ? values.challengeUrl.trim() !== '' : protocol !== 'digicert';
   const user = (hasUser && values.user.trim()) || null;
+  const connection = { domain, group: values.group.trim() || undefined, protocol, url };
+  const { orderFor, whilePending, autoRevoke } = values;
+  const ordersPerMonth = values.ordersPerMonth === '' ? null : Number(values.ordersPerMonth);
+  const policy = { orderFor, whilePending, autoRevoke, ordersPerMonth };
   const input = async () => ({
-    ...{ domain, protocol, url, user },
+    ...{ ...connection, user },
     ...Object.fromEntries(settings.map((setting) => [setting, values[setting].trim() || undefined])),
     contact: (isAcme && values.contact.trim()) || null,
     ...(protocol === 'est' && identity && { identity: await identity.text() }),
@@ -96,10 +110,16 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       action={t('issuers.save')}
       blocked={url === ''}
       onClose={onClose}
-      onConfirm={async (reason) => api.issuers.set.mutate({ ...(await input()), reason })}
+      onConfirm={async (reason) => api.issuers.set.mutate({ ...(await input()), ...policy, reason })}
       invalidates={[['issuers']]}
     >
       <DomainSelect {...form.field('domain')} disabled={row !== null} />
+      <TextInput
+        label={t('issuers.field.group')}
+        description={t('issuers.groupHelp')}
+        {...form.field('group')}
+        disabled={row !== null}
+      />
       <Select
         label={t('issuers.field.protocol')}
         value={protocol}
@@ -108,6 +128,8 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
           const next = PROTOCOLS[value as Protocol];
           form.setValues({ protocol: value as Protocol, password: '', product: '' });
           if (next.isVendor || isVendor) form.setValues({ url: next.isVendor ? next.url : '' });
+          if (next.isVendor && ordersPerMonth === null) form.setValues({ ordersPerMonth: VENDOR_LIMIT });
+          if (!row) form.setValues({ autoRevoke: next.settings.length > 0 });
           test.reset();
         }}
         data={Object.entries(PROTOCOLS).map(([value, { label }]) => ({ value, label }))}
@@ -183,6 +205,30 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
           const onChange = (value: string | null): void => form.setValues({ [setting]: value ?? '' });
           return <Select key={setting} {...{ label, data, onChange }} value={values[setting]} />;
         })}
+      <Select
+        label={t('issuers.field.orderFor')}
+        description={t('issuers.orderForHelp')}
+        {...form.field('orderFor')}
+        data={ORDER_FOR.map((value) => ({ value, label: t(`issuers.orderFor.${value}`) }))}
+      />
+      <NumberInput
+        label={t('issuers.field.ordersPerMonth')}
+        description={t('issuers.limitHelp')}
+        min={1}
+        allowDecimal={false}
+        {...form.field('ordersPerMonth')}
+      />
+      <Select
+        label={t('issuers.field.whilePending')}
+        {...form.field('whilePending')}
+        data={WHILE_PENDING.map((value) => ({ value, label: t(`issuers.whilePending.${value}`) }))}
+      />
+      <Switch
+        label={t('issuers.field.autoRevoke')}
+        description={t('issuers.autoRevokeHelp')}
+        {...form.checkbox('autoRevoke')}
+      />
+      {url !== '' && <OrderForecast connection={{ ...connection, ...policy }} />}
     </ReasonDialog>
   );
 }

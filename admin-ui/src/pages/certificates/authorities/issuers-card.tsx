@@ -17,12 +17,13 @@ import { Notice } from '../../../components/notice.tsx';
 import { BodyText, Caption, LongText, RowTitle } from '../../../components/text.tsx';
 import { SigningRequest } from '../signing-request.tsx';
 import { IssuerDialog } from './issuer-dialog.tsx';
+import { OutstandingRevocations } from './outstanding-revocations.tsx';
 
 export function IssuersCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [edited, setEdited] = useState<IssuerRow | 'new' | null>(null);
-  const [removed, setRemoved] = useState<string | null>(null);
+  const [removed, setRemoved] = useState<IssuerRow | null>(null);
   const [testAddress, setTestAddress] = useState<string | null>(null);
   const [outcome, setOutcome] = useState<IssuerOutcome | null>(null);
   const query = useQuery({ queryKey: ['issuers'], queryFn: () => api.issuers.list.query() });
@@ -43,16 +44,17 @@ export function IssuersCard() {
             },
           ]}
           renderRow={(row) => (
-            <IssuerItem key={row.domain} row={row}>
+            <IssuerItem key={`${row.domain}/${row.group}`} row={row}>
               {canEdit && (
                 <>
                   <RowButton onClick={() => setEdited(row)}>{t('issuers.change')}</RowButton>
-                  <RowButton onClick={() => setRemoved(row.domain)}>{t('issuers.remove.action')}</RowButton>
+                  <RowButton onClick={() => setRemoved(row)}>{t('issuers.remove.action')}</RowButton>
                 </>
               )}
             </IssuerItem>
           )}
         />
+        <OutstandingRevocations />
         {outcome && <Outcome outcome={outcome} />}
         {canEdit && (
           <Group>
@@ -87,7 +89,9 @@ export function IssuersCard() {
         opened={removed !== null}
         {...dialogTexts(t, 'issuers.remove')}
         onClose={() => setRemoved(null)}
-        onConfirm={(reason) => api.issuers.remove.mutate({ domain: removed ?? '', reason })}
+        onConfirm={(reason) =>
+          api.issuers.remove.mutate({ domain: removed?.domain ?? '', group: removed?.group, reason })
+        }
         invalidates={[['issuers']]}
       />
     </Surface>
@@ -99,10 +103,19 @@ function IssuerItem({ row, children }: { readonly row: IssuerRow; readonly child
   const { domain, url, issued, waiting, problems, identityUntilMs } = row;
   return (
     <div>
-      <RowTitle>{domain === '*' ? t('profiles.all') : domain}</RowTitle>
+      <RowTitle>
+        {domain === '*' ? t('profiles.all') : domain}
+        {row.group && ` · ${row.group}`}
+      </RowTitle>
       <LongText>{url}</LongText>
       {row.product && <LongText>{`${t('issuers.field.product')}: ${row.product}`}</LongText>}
       <Caption>{t('issuers.counts', { issued, waiting })}</Caption>
+      <Caption>
+        {t(row.ordersPerMonth ? 'issuers.ordersOf' : 'issuers.orders', {
+          number: row.ordersThisMonth,
+          limit: row.ordersPerMonth,
+        })}
+      </Caption>
       {identityUntilMs !== null && (
         <Caption>{t('issuers.identityUntil', { day: formatDate(identityUntilMs) })}</Caption>
       )}

@@ -14,6 +14,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { BodyText, RowTitle } from '../../../components/text.tsx';
 import { useApprovalRedirect } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
+import { OrderForecast } from './order-forecast.tsx';
 
 const ACTIVE_POLL_MS = 2_000;
 type Step = 'pause' | 'resume' | 'cancel';
@@ -163,6 +164,7 @@ function ReissueDialog({ authorities, onClose }: { authorities: readonly Authori
         ]}
       />
       {count.data !== undefined && <BodyText>{t('reissue.people', { count: count.data })}</BodyText>}
+      <OrderForecast reissue={scopeOf(scope)} />
       <Switch
         label={t('reissue.keepKeys')}
         description={t('reissue.keepKeysHelp')}

@@ -123,6 +123,7 @@ function Facts({ certificate: c }: { certificate: CertificateDetail }) {
             'revokedAt',
             `${formatDateTime(c.revokedAtMs)} (${t(`revocation.${c.revocationReason}`, c.revocationReason)})`,
           )}
+        {c.revocationAtCa && item('revocationAtCa', t(`issuers.atCa.${c.revocationAtCa}`))}
       </DataList>
     </Surface>
   );

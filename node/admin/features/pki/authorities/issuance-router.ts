@@ -26,7 +26,7 @@ const profile = z.strictObject({
   postQuantum: z.enum(POST_QUANTUM_KEYS).optional(),
 });
 
-const scope = z.discriminatedUnion('kind', [
+export const scope = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('all') }),
   z.strictObject({ kind: z.literal('domain'), domain }),
   z.strictObject({ kind: z.literal('authority'), authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/) }),

@@ -1,11 +1,12 @@
 /** Turns what an operator entered for an external CA into its stored form. Secrets are encrypted by `keys`. */
 
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto';
-import type {
-  AcmeAccount,
-  ExternalIssuer,
-  ProtocolSettings,
-  TlsIdentity,
+import {
+  type AcmeAccount,
+  type ExternalIssuer,
+  isSameIssuer,
+  type ProtocolSettings,
+  type TlsIdentity,
 } from '#domain/pki/certificates/external-issuers.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
@@ -65,8 +66,7 @@ export async function issuerFrom(
   // Reuse a secret only for the servers it was entered for, so that it never leaks to another.
   const known = models.externalIssuing.issuers.find(
     (item) =>
-      item.domain === domain &&
-      item.group === group &&
+      isSameIssuer(item, input) &&
       item.protocol === protocol &&
       item.url === url &&
       item.challengeUrl === challengeUrl,

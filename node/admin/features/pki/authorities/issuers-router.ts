@@ -1,15 +1,25 @@
 /** Procedures for external CAs that issue our users' certificates automatically. */
 import { z } from 'zod';
 import { ISSUER_PROTOCOLS } from '#domain/pki/certificates/external-issuers.ts';
-import { change, forwardTo, line, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { readAuthorities } from './authorities-router.ts';
+import { scope } from './issuance-router.ts';
 
 const domain = line(253).min(1);
 
+const group = line(200).min(1).optional();
+
+const connection = { domain, group, protocol: z.enum(ISSUER_PROTOCOLS), url: line(500).min(1) };
+
+const policy = {
+  ordersPerMonth: z.number().int().min(1).max(1_000_000).nullish(),
+  whilePending: z.enum(['internal-ca', 'wait']).optional(),
+  orderFor: z.enum(['senders', 'known-senders', 'known-users']).optional(),
+  autoRevoke: z.boolean().optional(),
+};
+
 const settings = {
-  domain,
-  protocol: z.enum(ISSUER_PROTOCOLS),
-  url: line(500).min(1),
+  ...connection,
   user: line(200).min(1).nullable().default(null),
   password: z.string().min(1).max(500).optional(),
   contact: line(320).min(3).nullable().default(null),
@@ -26,7 +36,7 @@ export const issuersRouter = router({
   list: readAuthorities.query(({ ctx }) => ctx.services.issuers.list()),
 
   set: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ ...settings, reason }))
+    .input(z.strictObject({ ...settings, ...policy, reason }))
     .mutation(forwardTo((services) => services.issuers.set)),
 
   /** Changes nothing, but is a mutation because it signs in to the CA. */
@@ -34,8 +44,23 @@ export const issuersRouter = router({
     .input(z.strictObject(settings))
     .mutation(({ ctx, input }) => ctx.services.issuers.test(input)),
 
+  forecast: read({ access: 'authorities', scope: 'gateway', past: false, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        reissue: scope.optional(),
+        connection: z.strictObject({ ...connection, ...policy }).optional(),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.services.issuers.forecast(input)),
+
+  revocations: readAuthorities.query(({ ctx }) => ctx.services.issuers.revocations()),
+
+  confirmRevocations: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
+    .input(z.strictObject({ ids: z.array(line(80)).min(1).max(1000), reason }))
+    .mutation(forwardTo((services) => services.issuers.confirmRevocations)),
+
   remove: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ domain, reason }))
+    .input(z.strictObject({ domain, group, reason }))
     .mutation(forwardTo((services) => services.issuers.remove)),
 
   request: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })

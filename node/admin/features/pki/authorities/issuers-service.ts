@@ -7,9 +7,16 @@ import {
   type ExternalIssuer,
   externalIssuersDecider,
   issuerOfAddress,
+  issuerOfRequest,
+  type OrderPolicy,
   type ProtocolSettings,
 } from '#domain/pki/certificates/external-issuers.ts';
 import type { ExternalRequest } from '#domain/pki/certificates/external-request.ts';
+import {
+  externalRevocationDecider,
+  externalRevocationStream,
+} from '#domain/pki/certificates/external-revocation.ts';
+import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
@@ -24,12 +31,18 @@ import { readOrder } from '#node/pki/ca/connectors/acme-order.ts';
 import { LISTED_SETTINGS, type ListedSetting, shortLine } from '#node/pki/ca/connectors/connector.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
 import { type EnrolmentResult, requestFromIssuer } from '#node/pki/ca/external-enrolment.ts';
+import { issuerOfUser, lookUp, type OrderDeps, pendingAt } from '#node/pki/ca/external-orders.ts';
+import { dueRevocations, recordedCertificate } from '#node/pki/ca/external-revocation.ts';
+import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
+import { metaForStep } from '#node/storage/ledger/execute.ts';
+import { type ForecastRequest, forecastOrders, type PolicyChange, policyFrom } from './issuer-policy.ts';
 import { type IssuerSettings, issuerFrom, SETTING_NAMES } from './issuer-settings.ts';
 
 export interface IssuerRow
   extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'>,
-    Omit<ProtocolSettings, 'secret'> {
+    Omit<ProtocolSettings, 'secret'>,
+    OrderPolicy {
   readonly user: string | null;
   /** For ACME, the contact address registered with the CA. */
   readonly contact: string | null;
@@ -39,6 +52,8 @@ export interface IssuerRow
   readonly issued: number;
   /** Number of users waiting for a certificate. */
   readonly waiting: number;
+  /** Orders in this calendar month (UTC), without those that the CA rejected. */
+  readonly ordersThisMonth: number;
   /** Users whose requests were rejected or are stalled, with the reason. May be truncated. */
   readonly problems: readonly { readonly address: string; readonly why: string }[];
   /** Number of problems omitted from `problems`, if any. */
@@ -57,11 +72,24 @@ export interface IssuerTest {
   }[];
 }
 
+/** A certificate that an external CA has yet to revoke. */
+export interface OutstandingRevocation {
+  readonly id: string;
+  /** Only the domain, if the user was erased. */
+  readonly address: string;
+  /** Hex. */
+  readonly serial: string;
+  /** The CA's URL. */
+  readonly url: string;
+  /** Why the CA has not revoked it; empty before the first attempt. */
+  readonly why: string;
+}
+
 export type IssuerOutcome = Exclude<EnrolmentResult, { kind: 'not-possible' }>;
 
 const PROBLEMS_MAX = 20;
 
-interface Deps extends ServiceDeps {
+interface Deps extends ServiceDeps, Pick<OrderDeps, 'directory'> {
   readonly fetch: Pick<FetchPort, 'exchange'>;
 }
 
@@ -74,26 +102,80 @@ export function issuersService(deps: Deps) {
   return {
     list: async (): Promise<readonly IssuerRow[]> =>
       externalIssuing.issuers.map((issuer) => rowOf(deps, issuer)),
-    async set(change: IssuerSettings, by: Actor) {
+    async set(change: IssuerSettings & PolicyChange, by: Actor) {
       const { domain } = change;
       if (domain !== ALL_DOMAINS && !models.people.domainOf(`x@${domain}`)) throw refusal('not-ours');
-      const command = { type: 'SetExternalIssuer' as const, ...(await issuerFrom(deps, change)) };
+      const command = {
+        type: 'SetExternalIssuer' as const,
+        ...(await issuerFrom(deps, change)),
+        ...policyFrom(models, change),
+      };
       await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
     },
     /** Records and orders nothing. The issuer need not be saved yet. */
     test: (settings: IssuerSettings): Promise<IssuerTest> => testIssuer(deps, settings),
-    async remove({ domain }: { domain: string }, by: Actor) {
-      const command = { type: 'RemoveExternalIssuer', domain } as const;
+    /** Counts the orders that a bulk reissue or a connection would place. Changes nothing. */
+    forecast(request: ForecastRequest) {
+      const { connection } = request;
+      const url = connection && (CONNECTORS[connection.protocol].addressOf(connection.url) ?? connection.url);
+      const normalised = connection && url ? { ...request, connection: { ...connection, url } } : request;
+      return forecastOrders(deps, normalised, deps.nowMs());
+    },
+    revocations: (): Promise<OutstandingRevocation[]> =>
+      Promise.all(
+        dueRevocations(models, deps.nowMs()).map(
+          async ({ certificate: { sha256, address, issuer }, why }) => {
+            const { serial } =
+              models.certificates.get(sha256)?.facts ?? (await recordedCertificate(deps, sha256));
+            return { id: `smime/${sha256}`, address, serial, url: issuer, why };
+          },
+        ),
+      ),
+    /** Records that the operator has had these certificates revoked by other means. */
+    async confirmRevocations({ ids }: { ids: readonly string[] }, by: Actor) {
+      const known = new Set(
+        dueRevocations(models, deps.nowMs()).map(({ certificate }) => certificate.sha256),
+      );
+      const hashes = ids.map((id) => id.replace(/^smime\//, ''));
+      if (
+        hashes.some(
+          (sha256) => !known.has(sha256) && externalIssuing.revocationOf(sha256).status !== 'confirmed',
+        )
+      )
+        throw new AdminRefusal('unknown', 'No revocation is outstanding for this certificate.');
+      const command = { type: 'ConfirmExternalRevocation', by: 'operator' } as const;
+      for (const sha256 of hashes) {
+        // The job revokes on the gateway only what is still outstanding.
+        const meta = metaForStep(by, sha256);
+        await revokeCertificate(deps, sha256, 'cessationOfOperation', metaForStep(meta, 'local')).catch(
+          throwRefusal,
+        );
+        await perform(deps, externalRevocationDecider, externalRevocationStream(sha256), command, meta);
+      }
+    },
+    async remove({ domain, group }: Pick<ExternalIssuer, 'domain' | 'group'>, by: Actor) {
+      const command = { type: 'RemoveExternalIssuer', domain, group } as const;
       await perform(deps, externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, command, by);
     },
     /** Requests a user's certificate now and activates it. */
     async request(request: { address: string }, by: Actor): Promise<IssuerOutcome> {
       const address = addressOf(request.address);
-      const issuer = issuerOfAddress(externalIssuing.issuers, address);
+      await lookUp(deps, [address]);
+      // Only automatic orders skip domain keys.
+      const ofDomain =
+        domainOfKeys(address) === null ? null : issuerOfAddress(externalIssuing.issuers, address);
+      if (!models.people.domainOf(address)) throw refusal('not-ours');
+      const issuer =
+        pendingAt(models, address) ?? ofDomain ?? issuerOfUser(deps, { address, byOperator: true });
+      if (issuer === 'unknown')
+        throw new AdminRefusal(
+          'not-allowed',
+          "The directory is unavailable, so this user's CA cannot be determined.",
+        );
       if (!issuer) {
         throw new AdminRefusal(
           'not-allowed',
-          'No external CA is configured for this mail domain. See: sealgate ca connect',
+          'No external CA is configured for this mail domain, or for a group of this user. See: sealgate ca connect',
         );
       }
       const person = { address, name: models.people.person(address)?.name ?? '', keepsRefusedKey: false };
@@ -102,6 +184,11 @@ export function issuersService(deps: Deps) {
       const result = await requestFromIssuer(ports, ca, issuer, person, by).catch(throwRefusal);
       await awaitReadModels(deps);
       if (result.kind !== 'not-possible') return result;
+      if (result.refusal === 'order-limit')
+        throw new AdminRefusal(
+          'not-allowed',
+          `The monthly limit on orders (${issuer.ordersPerMonth}) has been reached.`,
+        );
       throw refusal(result.refusal === 'not-our-domain' ? 'not-ours' : result.refusal);
     },
   };
@@ -136,8 +223,12 @@ async function testIssuer(deps: Deps, settings: IssuerSettings): Promise<IssuerT
 function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
   const { domain, protocol, url, trust, user, account, identity } = issuer;
   const { product, organisationId, fingerprint, challengeUrl, caName } = issuer;
+  const { group, ordersPerMonth, whilePending, orderFor, autoRevoke } = issuer;
   const { issuers, requests } = models.externalIssuing;
-  const issuerRequests = [...requests].filter(([address]) => issuerOfAddress(issuers, address) === issuer);
+  const issuerRequests = [...requests].filter(
+    ([address, request]) =>
+      request.status !== 'none' && issuerOfRequest(issuers, address, request) === issuer,
+  );
   const problems = issuerRequests.flatMap(([address, request]) => {
     const why = problemOf(request);
     return why === '' ? [] : [{ address, why }];
@@ -152,6 +243,8 @@ function rowOf({ models, nowMs }: Deps, issuer: ExternalIssuer): IssuerRow {
     url,
     trust,
     ...{ product, organisationId, fingerprint, challengeUrl, caName },
+    ...{ group, ordersPerMonth, whilePending, orderFor, autoRevoke },
+    ordersThisMonth: models.externalIssuing.countsOf(issuer, nowMs()).orders,
     user: user?.name ?? null,
     contact: account?.contact ?? null,
     identityUntilMs: identity ? new X509Certificate(identity.certificate).validToDate.getTime() : null,

@@ -210,6 +210,7 @@ async function detailOf(
       problems: problemsOf(row, rowDeps),
       revokedAtMs: known.revocation?.at ?? null,
       revocationReason: known.revocation?.reason ?? '',
+      ...(known.revocation && revocationAtCa(models, known.facts.sha256)),
       importedAtMs: history.at(-1)?.atMs ?? null,
       importedBy: known.importedBy,
       exports:
@@ -277,4 +278,14 @@ async function historyOf(
       reason,
     }))
     .reverse();
+}
+
+function revocationAtCa(
+  { externalIssuing }: CertificatesDeps['models'],
+  sha256: string,
+): Pick<CertificateDetail, 'revocationAtCa'> {
+  const ordered = externalIssuing.ordered().find((item) => item.sha256 === sha256);
+  if (!ordered) return {};
+  if (externalIssuing.revocationOf(sha256).status === 'confirmed') return { revocationAtCa: 'confirmed' };
+  return { revocationAtCa: ordered.autoRevoke ? 'outstanding' : 'not-requested' };
 }

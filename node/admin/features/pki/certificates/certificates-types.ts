@@ -82,6 +82,8 @@ export interface CertificateDetail extends CertificateRow {
   readonly problems: readonly string[];
   readonly revokedAtMs: number | null;
   readonly revocationReason: string;
+  /** For a revoked certificate that the gateway ordered from an external CA: whether that CA has revoked it too. */
+  readonly revocationAtCa?: 'confirmed' | 'outstanding' | 'not-requested';
   readonly importedAtMs: number | null;
   readonly importedBy: string;
   /** For an external S/MIME certificate, the capabilities of each address. */

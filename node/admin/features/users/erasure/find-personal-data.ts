@@ -77,7 +77,11 @@ function addCertificates(models: ReadModels, address: string, found: PersonalKey
     else if (status === 'revoked' || trust === 'distrusted') found.counts.blocked += 1;
     else found.certificates.push(sha256);
     if (losesOnlyKey) found.assignments.push(...assigned);
-    if (losesOnlyKey && origin !== 'own-ca' && status !== 'revoked') found.counts.foreign += 1;
+    const isRevokedByCa = models.externalIssuing
+      .heldBy(address)
+      .some((item) => item.sha256 === sha256 && item.autoRevoke);
+    if (losesOnlyKey && origin !== 'own-ca' && status !== 'revoked' && !isRevokedByCa)
+      found.counts.foreign += 1;
   }
 }
 
@@ -212,6 +216,12 @@ async function findRetainedData(
   addCounted('shared-key', keys.counts.shared);
   addCounted('blocked-key', keys.counts.blocked);
   addCounted('foreign-certificate', keys.counts.foreign);
+  const { externalIssuing } = models;
+  const toRevoke = externalIssuing
+    .heldBy(address)
+    .filter(({ autoRevoke, notAfter }) => autoRevoke && notAfter > deps.nowMs())
+    .filter(({ sha256 }) => externalIssuing.revocationOf(sha256).status !== 'confirmed');
+  addCounted('external-revocation', toRevoke.length);
   addCounted('partner-password', [...models.pdf.pairs()].filter(({ sender }) => sender === address).length);
   const directories = retainedLists(models, address);
   addCounted('directory', directories.length, directories);

@@ -19,13 +19,14 @@ const NONE: KeyFiles = { smime: [], openpgp: [] };
 
 /** The key files that the plans require. */
 export async function keyFilesFor(
-  { facts, plans }: PlannedMail,
+  { facts, plans, header }: PlannedMail,
   ports: Pick<PipelinePorts, 'callMain'>,
 ): Promise<KeyFiles> {
   const kinds = keyKindsOf(plans);
   const { author } = facts;
   if (kinds.length === 0 || author === null) return NONE;
-  const { certificates, openPgp } = await ports.callMain('keysToSend', { address: author, kinds });
+  const request = { address: author, kinds, receivedAtMs: header.session.receivedAtMs };
+  const { certificates, openPgp } = await ports.callMain('keysToSend', request);
   const bundle = (): SmallFile => ({
     name: `SMIME_${asName(author)}.p7b`,
     mediaType: 'application/x-pkcs7-certificates',

@@ -193,9 +193,10 @@ export interface Requests {
   facts: [FactsRequest, FactsResponse];
   /** Looks these addresses up in the directories. Resolves on completion or timeout; the next `facts` has the results. */
   people: [{ addresses: readonly string[] }, null];
-  signingKeys: [SigningKeysRequest, SigningKeys];
+  /** With `receivedAtMs`, the message may have to wait for a certificate from an external CA. */
+  signingKeys: [SigningKeysRequest & { receivedAtMs?: number }, SigningKeys];
   /** Generated on first use, like signing keys. */
-  keysToSend: [{ address: string; kinds: readonly SignMethod[] }, KeysToSend];
+  keysToSend: [{ address: string; kinds: readonly SignMethod[]; receivedAtMs?: number }, KeysToSend];
   signer: [SignerQuery, SignerResult];
   timeStamp: [TimeStampRequest, TimeStampResponse];
   /** Resolves immediately, without waiting for anything to be recorded. */

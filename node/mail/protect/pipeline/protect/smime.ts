@@ -47,8 +47,10 @@ export function smimeProtector(mail: PlannedMail, ports: PipelinePorts): Protect
   ): Promise<Signer | null> {
     const { author } = mail.facts;
     if (author === null) return null;
+    const { receivedAtMs } = mail.header.session;
     const requested =
-      keysOf.get(signAs) ?? ports.callMain('signingKeys', { address: author, method: 'smime', signAs });
+      keysOf.get(signAs) ??
+      ports.callMain('signingKeys', { address: author, method: 'smime', signAs, receivedAtMs });
     keysOf.set(signAs, requested);
     const keys = await requested;
     const smime = (allSupportPostQuantum(capabilitiesOf(recipients)) && keys.postQuantum) || keys.smime;

@@ -17,6 +17,7 @@ import {
   type IssuerPorts,
   requestFromIssuer,
 } from '#node/pki/ca/external-enrolment.ts';
+import { recordedCertificate } from '#node/pki/ca/external-revocation.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -27,6 +28,7 @@ import {
   acmeServer,
   type ChallengeMail,
 } from '../../../../support/node/pki/ca/acme-server.ts';
+import { listedUsers } from '../../../../support/node/pki/ca/enrolling-gateway.ts';
 import {
   meta,
   type ScratchGateway,
@@ -90,13 +92,16 @@ after(async () => {
   await server?.close();
 });
 
-function ask(address: string, by = issuer): Promise<EnrolmentResult> {
+function ports(): IssuerPorts {
   const fetch: IssuerPorts['fetch'] = {
     exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])),
   };
-  const ports = { ...gateway.ports, fetch, models, seen, nowMs: () => nowMs };
+  return { ...gateway.ports, fetch, models, directory: listedUsers(models), seen, nowMs: () => nowMs };
+}
+
+function ask(address: string, by = issuer): Promise<EnrolmentResult> {
   const person = { address, name: '', keepsRefusedKey: true };
-  return requestFromIssuer(ports, SETTINGS, by, person, meta({ atMs: nowMs }));
+  return requestFromIssuer(ports(), SETTINGS, by, person, meta({ atMs: nowMs }));
 }
 
 /** What the pipeline does with the newest challenge. */
@@ -289,4 +294,27 @@ it('the directory URL is used as given', () => {
   for (const written of ['ca.example', 'http://ca.example/directory', 'https://a:b@ca.example/']) {
     assert.equal(acme.addressOf(written), null);
   }
+});
+
+describe('revocation by ACME', () => {
+  it('is confirmed only if the CA has revoked the certificate', async () => {
+    const rita = 'rita@example.org';
+    await untilSent(rita, sent.length + 1);
+    await answerMail();
+    const issued = await until(rita, 'issued');
+    assert.ok(issued.kind === 'issued');
+    const certificate = await recordedCertificate(ports(), issued.certificate);
+    const revoke = async (): Promise<string | undefined> =>
+      (await acme.revoke?.(ports(), issuer, { certificate, reason: 'keyCompromise' }))?.kind;
+    for (const [status, kind] of [
+      [503, 'failed'],
+      [403, 'refused'],
+    ] as const) {
+      server.answerWith((resource) => (resource === 'revoke' ? { status, type: 'unauthorized' } : null));
+      assert.equal(await revoke(), kind);
+    }
+    server.answerWith(null);
+    assert.deepEqual([await revoke(), await revoke()], ['revoked', 'revoked']);
+    assert.equal(server.orders.at(-1)?.revokedFor, 1);
+  });
 });

@@ -24,6 +24,7 @@ import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange } from '#node/platform/fetch/guarded-request.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
+import { listedUsers } from '../../../../support/node/pki/ca/enrolling-gateway.ts';
 import { EST_USER, type EstServer, estServer } from '../../../../support/node/pki/ca/est-server.ts';
 import {
   meta,
@@ -66,7 +67,7 @@ function ports(): IssuerPorts {
   const fetch: IssuerPorts['fetch'] = {
     exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])),
   };
-  return { ...gateway.ports, fetch, models, seen, nowMs: () => nowMs };
+  return { ...gateway.ports, fetch, models, directory: listedUsers(models), seen, nowMs: () => nowMs };
 }
 function ask(
   address: string,

@@ -15,6 +15,7 @@ import { reissueStep } from '#node/pki/ca/reissue-job.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import { peopleToReissue } from '#projections/reissue-work.ts';
+import { listedUsers } from '../../../../support/node/pki/ca/enrolling-gateway.ts';
 import {
   AT,
   meta,
@@ -44,6 +45,17 @@ function freshStep() {
     ledger: { ...ledger, head } as Parameters<typeof reissueStep>[0]['ledger'],
     authority: ca(),
     models,
+    external: {
+      ports: {
+        ...gateway.ports,
+        models,
+        directory: listedUsers(models),
+        seen: catchUp,
+        nowMs: () => nowMs,
+        fetch: { exchange: () => assert.fail('no external CA is connected') },
+      },
+      settings: SETTINGS,
+    },
     feed: { reached: catchUp },
     node: 'gateway-1',
     nowMs: () => nowMs,

@@ -72,7 +72,7 @@ describe('scepserver', () => {
   async function requestOf(address: string) {
     assert.equal(
       whyOf(await gateway.ask(issuer, address)),
-      'refused: the issued certificate is not valid for signing email',
+      'refused: the CA issued an unusable certificate: it is not valid for signing email',
     );
     const stored = gateway.models.externalIssuing.requestOf(address);
     assert.ok(stored.status === 'refused');

@@ -5,18 +5,51 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 export function demoIssuers(nowMs: number, done: (name: string, by: Actor) => void): IssuersService {
   const rows = new Map<string, IssuerRow>();
+  let isConfirmed = false;
   return {
     list: async () => [...rows.values()],
-    async set({ domain, protocol, url, user, trust, contact, product }, by) {
+    async set({ domain, protocol, url, user, trust, contact, product, group, ordersPerMonth }, by) {
       const refused = { address: 'eve@example.org', why: 'unknown in the directory' };
-      const counts = { identityUntilMs: null, issued: 12, waiting: 1, problems: [refused] };
-      rows.set(domain, { domain, protocol, url, user, trust, contact, product, ...counts });
+      const counts = {
+        identityUntilMs: null,
+        issued: 12,
+        waiting: 1,
+        ordersThisMonth: 13,
+        problems: [refused],
+      };
+      rows.set(domain, {
+        domain,
+        protocol,
+        url,
+        user,
+        trust,
+        contact,
+        product,
+        group,
+        ordersPerMonth: ordersPerMonth ?? undefined,
+        ...counts,
+      });
       done(`issuer of ${domain}`, by);
     },
     test: async () => ({
       problem: null,
       choices: [{ setting: 'product', id: 'secure_email_mailbox', name: 'Secure Email for Individual' }],
     }),
+    forecast: async () => ({ orders: 120, overLimit: 33 }),
+    revocations: async () =>
+      [...rows.values()]
+        .filter(() => !isConfirmed)
+        .map(() => ({
+          id: 'smime/4f2a',
+          address: 'max@example.org',
+          serial: '1c9e07d2',
+          url: 'https://former.example/est',
+          why: 'the CA is no longer connected',
+        })),
+    async confirmRevocations({ ids }, by) {
+      isConfirmed = true;
+      done(`revocation of ${ids.join(', ')}`, by);
+    },
     async remove({ domain }, by) {
       rows.delete(domain);
       done(`no issuer of ${domain}`, by);

@@ -13,6 +13,8 @@ export interface Order {
   told: boolean;
   response: string | null;
   certificate: string;
+  /** The reason code, once the certificate is revoked. */
+  revokedFor?: number;
 }
 
 const part = (): string => randomBytes(16).toString('base64url');

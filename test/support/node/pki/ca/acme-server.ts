@@ -2,6 +2,7 @@
  * An ACME test server that validates email addresses, written from RFC 8555 and RFC 8823. It checks every signature,
  * nonce and binding, and OpenSSL issues the certificates. The caller carries its emails in both directions.
  */
+import { X509Certificate } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -67,10 +68,10 @@ export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<A
     }
     if (resource === 'nonce') return [200, ''];
     if (resource === 'directory') {
-      const [newNonce, newAccount, newOrder] = ['nonce', 'account', 'order'].map(
+      const [newNonce, newAccount, newOrder, revokeCert] = ['nonce', 'account', 'order', 'revoke'].map(
         (name) => `${origin}/${name}`,
       );
-      return [200, { newNonce, newAccount, newOrder }];
+      return [200, { newNonce, newAccount, newOrder, revokeCert }];
     }
     if (request.headers['content-type'] !== 'application/jose+json') return [415, problem('malformed', '')];
     const url = `${origin}${request.url}`;
@@ -85,6 +86,16 @@ export async function acmeServer(send: (mail: ChallengeMail) => void): Promise<A
       if (!order) return [400, problem('unsupportedIdentifier', 'mail addresses only')];
       const number = orders.push(order) - 1;
       return [201, orderBody(order, origin, number), { location: `${origin}/order/${number}` }];
+    }
+    if (resource === 'revoke') {
+      const der = Buffer.from(String(signed.payload.certificate), 'base64url');
+      const issued = orders.find(
+        ({ certificate }) => certificate && new X509Certificate(certificate).raw.equals(der),
+      );
+      if (issued?.account !== signed.account) return [403, problem('unauthorized', 'Not yours')];
+      if (issued.revokedFor !== undefined) return [400, problem('alreadyRevoked', '')];
+      issued.revokedFor = Number(signed.payload.reason ?? 0);
+      return [200, ''];
     }
     const order = orders[Number(id)];
     if (order?.account !== signed.account) return [404, problem('malformed', 'No such order')];

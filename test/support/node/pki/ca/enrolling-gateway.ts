@@ -8,6 +8,12 @@ import { meta, SETTINGS, scratchGateway } from './scratch-gateway.ts';
 
 export type EnrollingGateway = Awaited<ReturnType<typeof enrollingGateway>>;
 
+/** The users' groups and attributes, from imported lists only. */
+export const listedUsers = (models: ReadModels): IssuerPorts['directory'] => ({
+  about: (address) => models.directory.about([address]),
+  ask: async () => {},
+});
+
 export async function enrollingGateway(hsm: Parameters<typeof scratchGateway>[0] = null) {
   const gateway = await scratchGateway(hsm);
   const models = new ReadModels();
@@ -15,6 +21,7 @@ export async function enrollingGateway(hsm: Parameters<typeof scratchGateway>[0]
   const ports: IssuerPorts = {
     ...gateway.ports,
     models,
+    directory: listedUsers(models),
     fetch: { exchange: (request) => guardedExchange(request, allowedRanges(['127.0.0.1'])) },
     nowMs: () => Date.now() + aheadMs,
     async seen() {

@@ -70,6 +70,9 @@ policy/public-roots:
   - PublicRootsConfigured: { enabled: true, additions: approved, url: null }
   - PublicRootTrusted: { sha256: aa, subject: CN=CA, publicKeySha256: kk }
   - PublicRootDistrusted: { sha256: aa, subject: CN=CA, publicKeySha256: kk }
+external-revocation/aa:
+  - ExternalRevocationFailed: { why: later, askAt: 9 }
+  - ExternalRevocationConfirmed: { by: ca }
 policy/time-stamps:
   - TimeStampServerSet: { url: u, user: { name: us, password: SECRET1 }, policy: null, trusted: [] }
   - TimeStampServerSet: { url: u, user: { name: us, password: SECRET2 }, policy: null, trusted: [] }

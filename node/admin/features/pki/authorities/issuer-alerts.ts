@@ -1,0 +1,48 @@
+/** Alerts about external CAs: a monthly limit that is reached, orders that fail, and revocations that have not happened. */
+
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { issuerId, issuerOfRequest } from '#domain/pki/certificates/external-issuers.ts';
+import { isUnusable } from '#domain/pki/certificates/external-request.ts';
+import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { isAtLimit, isSuspended } from '#node/pki/ca/external-orders.ts';
+import { dueRevocations } from '#node/pki/ca/external-revocation.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+const STALLED_MS = HOUR_MS; // A short outage needs no operator.
+const REJECTED_MS = 2 * DAY_MS; // A request that is still needed is repeated daily.
+
+export const issuerAlerts =
+  (models: ReadModels): AlertSource =>
+  (nowMs) => [
+    ...stoppedOrders(models, nowMs),
+    ...failedOrders(models, nowMs),
+    ...failedRevocations(models, nowMs),
+  ];
+
+const stoppedOrders = (models: ReadModels, nowMs: number): Alert[] =>
+  models.externalIssuing.issuers.flatMap((issuer) => {
+    const name = issuerId(issuer);
+    if (isSuspended(models, issuer, nowMs)) return [createAlert('amber', 'ca-orders-suspended', { name })];
+    const limit = issuer.ordersPerMonth ?? 0;
+    return isAtLimit(models, issuer, nowMs) ? [createAlert('amber', 'ca-order-limit', { name, limit })] : [];
+  });
+
+function failedOrders({ externalIssuing, people }: ReadModels, nowMs: number): Alert[] {
+  const failed: { address: string; problem: string }[] = [];
+  for (const [address, request] of externalIssuing.requests) {
+    if (!('why' in request) || request.why === '' || !people.person(address)) continue;
+    const needsOperator =
+      request.status === 'waiting'
+        ? nowMs > request.since + STALLED_MS
+        : isUnusable(request) || nowMs < request.at + REJECTED_MS;
+    if (needsOperator && issuerOfRequest(externalIssuing.issuers, address, request))
+      failed.push({ address, problem: request.why });
+  }
+  return failed[0] ? [createAlert('amber', 'ca-orders-failed', { number: failed.length, ...failed[0] })] : [];
+}
+
+function failedRevocations(models: ReadModels, nowMs: number): Alert[] {
+  const failed = dueRevocations(models, nowMs).filter(({ why }) => why !== '');
+  if (!failed[0]) return [];
+  return [createAlert('amber', 'ca-revocation-failed', { number: failed.length, problem: failed[0].why })];
+}

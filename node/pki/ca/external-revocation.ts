@@ -1,0 +1,139 @@
+/**
+ * Has external CAs revoke the certificates of users who have left, and those that were revoked on the gateway. What is
+ * due follows from the log, so any gateway can continue. A revocation is outstanding until the CA or an operator has
+ * confirmed it, or the certificate has expired.
+ */
+
+import { randomUUID } from 'node:crypto';
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { foldStream, type Instant } from '#domain/kernel/decider.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import {
+  certificateDecider,
+  certificateStream,
+  type RevocationReason,
+} from '#domain/pki/certificates/certificate.ts';
+import { type ExternalIssuer, issuerOfRequest } from '#domain/pki/certificates/external-issuers.ts';
+import {
+  externalRevocationDecider,
+  externalRevocationStream,
+} from '#domain/pki/certificates/external-revocation.ts';
+import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
+import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import type { OrderedCertificate } from '#projections/external-issuing.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+import type { RevocationResponse } from './connectors/connector.ts';
+import { CONNECTORS } from './connectors/connectors.ts';
+import type { IssuerPorts } from './external-enrolment.ts';
+import { revokeCertificate } from './revoke-certificate.ts';
+
+/** A wrong filter can retire everyone, and revocation is final. The key stays on the gateway, so waiting is safe. */
+const RETIRED_GRACE_MS = 7 * DAY_MS;
+
+export interface DueRevocation {
+  readonly certificate: OrderedCertificate;
+  readonly reason: RevocationReason;
+  /** Null if the CA is no longer connected. */
+  readonly issuer: ExternalIssuer | null;
+  /** Why the CA has not revoked it; empty before the first attempt. */
+  readonly why: string;
+}
+
+export function dueRevocations(
+  { externalIssuing, certificates }: Pick<ReadModels, 'externalIssuing' | 'certificates'>,
+  at: Instant,
+): DueRevocation[] {
+  return externalIssuing.ordered().flatMap((certificate) => {
+    const { sha256, address, autoRevoke, notAfter, left } = certificate;
+    const state = externalIssuing.revocationOf(sha256);
+    if (!autoRevoke || notAfter <= at || state.status === 'confirmed') return [];
+    const hasLeft = left !== null && (left.account === null || at >= left.at + RETIRED_GRACE_MS);
+    const reason = certificates.get(sha256)?.revocation?.reason ?? (hasLeft ? 'cessationOfOperation' : null);
+    if (reason === null) return [];
+    const issuer = issuerOfRequest(externalIssuing.issuers, address, certificate);
+    return [
+      {
+        certificate,
+        reason,
+        issuer,
+        why: obstacleOf(issuer) ?? (state.status === 'failed' ? state.why : ''),
+      },
+    ];
+  });
+}
+
+/** Why the gateway cannot even ask for a revocation. */
+function obstacleOf(issuer: ExternalIssuer | null): string | null {
+  if (!issuer) return 'the CA is no longer connected';
+  return CONNECTORS[issuer.protocol].revoke
+    ? null
+    : `${issuer.protocol.toUpperCase()} cannot revoke certificates`;
+}
+
+interface RevocationOptions {
+  readonly ports: IssuerPorts;
+  readonly node: string;
+  /** Whether this gateway is the one that runs the job, and the log is writable. */
+  readonly isActive: () => Promise<boolean>;
+}
+
+/** One round. A CA that fails is not contacted again in it; the failure is recorded for all its certificates. */
+export async function revokeDue(
+  { ports, node, isActive }: RevocationOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const { models, ledger, nowMs } = ports;
+  const failures = new Map<ExternalIssuer, RevocationResponse>();
+  for (const { certificate, reason, issuer } of dueRevocations(models, nowMs())) {
+    const { sha256 } = certificate;
+    const state = models.externalIssuing.revocationOf(sha256);
+    const isInUse = models.certificates.get(sha256)?.status === 'known';
+    const isTimeToAsk =
+      issuer && !obstacleOf(issuer) && (state.status !== 'failed' || state.askAt <= nowMs());
+    if (!isInUse && !isTimeToAsk) continue;
+    if (signal.aborted || !(await isActive())) return;
+    const why = certificate.left ? 'the user has left' : 'revoked on the gateway';
+    const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: why, atMs: nowMs() };
+    if (isInUse) await revokeCertificate(ports, sha256, reason, metaForStep(meta, 'local'));
+    if (!isTimeToAsk) continue;
+    const response = failures.get(issuer) ?? (await askIssuer(ports, issuer, sha256, reason));
+    if (response.kind === 'failed') failures.set(issuer, response);
+    const stream = externalRevocationStream(sha256);
+    await execute(ledger, externalRevocationDecider, stream, commandFor(response, nowMs()), meta);
+  }
+}
+
+function commandFor(
+  response: RevocationResponse,
+  at: Instant,
+): Parameters<typeof externalRevocationDecider.decide>[0] {
+  if (response.kind === 'revoked') return { type: 'ConfirmExternalRevocation', by: 'ca', at };
+  // A rejection is retried too, since the account may be given the missing right.
+  const askAt = response.kind === 'refused' ? at + DAY_MS : (response.askAtMs ?? at);
+  return { type: 'FailExternalRevocation', why: response.why, askAt, at };
+}
+
+async function askIssuer(
+  ports: IssuerPorts,
+  issuer: ExternalIssuer,
+  sha256: string,
+  reason: RevocationReason,
+): Promise<RevocationResponse> {
+  try {
+    const certificate = await recordedCertificate(ports, sha256);
+    return await CONNECTORS[issuer.protocol].revoke!(ports, issuer, { certificate, reason });
+  } catch (error) {
+    return { kind: 'failed', why: (error as Error).message };
+  }
+}
+
+/** Reads it from its first event, because the read models no longer have an erased user's certificate. */
+export async function recordedCertificate(
+  { ledger }: Pick<IssuerPorts, 'ledger'>,
+  sha256: string,
+): Promise<X509Certificate> {
+  const stored = await ledger.readStream(certificateStream(sha256));
+  const first = foldStream(certificateDecider, stored.slice(0, 1));
+  if (first.status === 'absent') throw new Error(`no certificate ${sha256} in the log`);
+  return readCertificate(fromBase64Url(first.facts.der));
+}

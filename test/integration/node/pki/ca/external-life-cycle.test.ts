@@ -1,0 +1,428 @@
+/** Who gets certificates from an external CA, how often, and what becomes of them. DigiCert's stand-in counts the orders. */
+import assert from 'node:assert/strict';
+import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
+import pino from 'pino';
+import type { Decider } from '#domain/kernel/decider.ts';
+import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
+import {
+  EXTERNAL_ISSUERS_STREAM,
+  type ExternalIssuer,
+  externalIssuersDecider,
+} from '#domain/pki/certificates/external-issuers.ts';
+import { externalRequestDecider, externalRequestStream } from '#domain/pki/certificates/external-request.ts';
+import { REISSUE_STREAM, type ReissuePlan, reissueDecider } from '#domain/pki/certificates/reissue.ts';
+import type { PersonFacts } from '#domain/policy/facts.ts';
+import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
+import { issuerAlerts } from '#node/admin/features/pki/authorities/issuer-alerts.ts';
+import { forecastOrders } from '#node/admin/features/pki/authorities/issuer-policy.ts';
+import type { Undated } from '#node/admin/server/api/service-deps.ts';
+import { certificateWaits } from '#node/mail/protect/requests/await-certificate.ts';
+import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
+import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
+import { type IssuerPorts, requestFromIssuer } from '#node/pki/ca/external-enrolment.ts';
+import { enrolDuePeople } from '#node/pki/ca/external-enrolment-job.ts';
+import { dueRevocations, revokeDue } from '#node/pki/ca/external-revocation.ts';
+import { reissueStep } from '#node/pki/ca/reissue-job.ts';
+import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
+import { execute, loadState } from '#node/storage/ledger/execute.ts';
+import { DIGICERT, digicertError, digicertServer } from '../../../../support/node/pki/ca/digicert-server.ts';
+import {
+  type EnrollingGateway,
+  enrollingGateway,
+} from '../../../../support/node/pki/ca/enrolling-gateway.ts';
+import { meta, SETTINGS } from '../../../../support/node/pki/ca/scratch-gateway.ts';
+import type { VendorServer } from '../../../../support/node/pki/ca/vendor-server.ts';
+
+const settings = { ...SETTINGS, rootKey: SETTINGS.issuingKey, personKey: SETTINGS.issuingKey };
+const RUNNING = new AbortController().signal;
+let server: VendorServer;
+let gateway: EnrollingGateway;
+let ports: IssuerPorts;
+let issuer: ExternalIssuer;
+let listed: Record<string, Partial<PersonFacts>>;
+let aheadMs: number;
+let firstOrder: number;
+
+before(async () => {
+  server = await digicertServer();
+});
+after(() => server?.close());
+beforeEach(async () => {
+  gateway = await enrollingGateway();
+  [listed, aheadMs, firstOrder] = [{}, 10 * MINUTE_MS, server.orders.length];
+  const about = (address: string): PersonFacts => ({
+    groups: [],
+    attributes: {},
+    ...listed[nameOf(address)],
+  });
+  ports = { ...gateway.ports, directory: { about, ask: async () => {} }, nowMs: () => Date.now() + aheadMs };
+  const account = {
+    user: null,
+    secret: await gateway.seal(DIGICERT.apiKey),
+    product: 'secure_email_mailbox',
+  };
+  issuer = {
+    domain: '*',
+    protocol: 'digicert',
+    url: CONNECTORS.digicert.addressOf(server.url)!,
+    trust: server.trust,
+    ...account,
+    autoRevoke: true,
+  };
+});
+afterEach(async () => {
+  Object.assign(server, { needsApproval: false, intercept: null });
+  await gateway.stop();
+});
+
+const at = (name: string): string => `${name}@one.example.org`;
+const nameOf = (address: string): string => address.split('@')[0]!;
+const now = () => meta({ atMs: ports.nowMs() });
+const orders = () => server.orders.slice(firstOrder);
+const states = (): string[] => orders().map(({ address, state }) => `${nameOf(address)} ${state}`);
+const alerts = async (): Promise<string[]> =>
+  (await issuerAlerts(ports.models)(ports.nowMs())).map(({ code }) => code);
+const signingKey = (name: string) => currentSmimeKeys(ports.models, at(name), ports.nowMs(), 0)!.signature;
+const signing = (name: string) => ports.models.certificates.get(signingKey(name).certificate)!;
+
+async function run<C, E extends { type: string }, S>(
+  decider: Decider<C, E, S, string>,
+  stream: string,
+  command: NoInfer<Undated<C>>,
+) {
+  const result = await execute(ports.ledger, decider, stream, { ...command, at: ports.nowMs() } as C, now());
+  assert.equal(result.kind, 'done');
+  await ports.seen();
+}
+const connect = (change: Partial<ExternalIssuer> = {}) =>
+  run(externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, { type: 'SetExternalIssuer', ...issuer, ...change });
+const change = (name: string, command: Undated<PersonCommand>) =>
+  run(personDecider, personStream(at(name)), command);
+const synchronise = (name: string, id = name) =>
+  change(name, {
+    type: 'EnrolPerson',
+    address: at(name),
+    name: '',
+    language: 'en',
+    link: { directory: 'ad', id },
+  });
+const retire = (name: string, to: string | null = null) =>
+  change(name, { type: 'RetirePerson', directory: 'ad', now: to });
+
+/** As the first signed message does. */
+async function send(...names: string[]): Promise<void> {
+  const authority = certificateAuthority(ports, settings);
+  for (const name of names)
+    await authority.enrol(
+      { address: at(name), name: '', atFirstNeed: true },
+      { ...now(), actor: 'node/one' },
+    );
+  await ports.seen();
+}
+
+/** Runs both jobs once, and returns the users for whom orders were placed. */
+async function round(afterMs = 0): Promise<string[]> {
+  aheadMs += afterMs;
+  const { length } = server.orders;
+  const options = {
+    ports,
+    settings,
+    node: 'one',
+    log: pino({ level: 'silent' }),
+    isActive: async () => true,
+  };
+  await revokeDue(options, RUNNING);
+  await ports.seen();
+  await enrolDuePeople(options, RUNNING);
+  return server.orders.slice(length).map(({ address }) => nameOf(address));
+}
+
+describe('orders', () => {
+  it('follow the group, with names from the directory, and are not repeated when the group changes', async () => {
+    const doctor = { groups: ['doctors'], attributes: { Vorname: ['Jan Peter'], sn: ['van der Berg'] } };
+    listed = { jan: doctor };
+    await send('jan', 'kim');
+    await connect({
+      group: 'Doctors',
+      product: 'secure_email_sponsor',
+      organisationId: DIGICERT.organisationId,
+    });
+    assert.deepEqual(await round(), ['jan']);
+    assert.match(JSON.stringify(orders()[0]?.body), /"first_name":"Jan Peter","last_name":"van der Berg"/);
+    await connect();
+    assert.deepEqual(await round(), ['kim']);
+    for (listed of [{ kim: doctor }, { jan: doctor }]) assert.deepEqual(await round(DAY_MS), []);
+  });
+
+  it('wait for a directory that has not responded', async () => {
+    listed = { jan: { unknown: {} as NonNullable<PersonFacts['unknown']> } };
+    await send('jan');
+    await connect();
+    assert.deepEqual(await round(), []);
+    listed = {};
+    assert.deepEqual(await round(), ['jan']);
+  });
+
+  it('can be restricted to known users, at first use or at enrolment', async () => {
+    listed = { listed: { groups: ['staff'] } };
+    await send('listed', 'invented');
+    await synchronise('silent');
+    await connect({ orderFor: 'known-senders' });
+    assert.deepEqual(await round(), ['listed']);
+    await connect({ orderFor: 'known-users' });
+    assert.deepEqual(await round(), ['silent']);
+  });
+
+  it('stop at the monthly limit, as forecast; rejected requests do not count', async () => {
+    await send('a', 'b', 'c', 'd');
+    const connection = { ...issuer, ordersPerMonth: 2 };
+    assert.deepEqual(await forecastOrders(ports, { connection }, ports.nowMs()), { orders: 4, overLimit: 2 });
+    await connect(connection);
+    server.intercept = ({ body }) =>
+      body.includes(at('a')) ? digicertError(400, 'invalid_value', 'no') : null;
+    assert.deepEqual(await round(), ['b', 'c']);
+    assert.deepEqual(await alerts(), ['ca-order-limit', 'ca-orders-failed']);
+    const subject = { address: at('d'), name: '', keepsRefusedKey: false };
+    const result = await requestFromIssuer(ports, settings, connection, subject, now());
+    assert.deepEqual(result, { kind: 'not-possible', refusal: 'order-limit' });
+    assert.equal(ports.models.externalIssuing.countsOf(issuer, ports.nowMs() + 31 * DAY_MS).orders, 0);
+    await connect({ ordersPerMonth: 3 });
+    assert.deepEqual(await round(), ['d']);
+  });
+
+  it('are not repeated for a certificate that is short-lived or unusable', async () => {
+    await connect({ ordersPerMonth: 100 });
+    aheadMs += 29 * DAY_MS; // The stand-in's certificates last thirty days from the real time.
+    await send('short');
+    assert.deepEqual([await round(), await round(), await round(2 * DAY_MS)], [['short'], [], []]);
+    await send('a', 'b', 'c', 'd');
+    assert.deepEqual([await round(), await round(2 * DAY_MS)], [['a', 'b', 'c'], []]);
+    assert.deepEqual(await alerts(), ['ca-orders-suspended', 'ca-orders-failed']);
+    await connect({ ordersPerMonth: 99 });
+    assert.deepEqual(await round(), ['d']);
+  });
+
+  it('are placed once if two callers request or retry at the same time', async () => {
+    await send('ann', 'ben');
+    const request = (name: string) =>
+      requestFromIssuer(
+        ports,
+        settings,
+        issuer,
+        { address: at(name), name: '', keepsRefusedKey: false },
+        now(),
+      );
+    await Promise.all([request('ann'), request('ann')]);
+    server.intercept = () => ({ status: 503 });
+    await request('ben');
+    server.intercept = null;
+    await Promise.all([request('ben'), request('ben')]);
+    assert.deepEqual(states(), ['ann issued', 'ben issued']);
+  });
+});
+
+describe('revocation at the CA', () => {
+  beforeEach(async () => {
+    await connect({ orderFor: 'known-users' });
+    await synchronise('ann');
+    await round();
+  });
+
+  it('follows a removal, and is retried with an alert until the CA confirms it', async () => {
+    await change('ann', { type: 'RemovePerson' });
+    server.intercept = () => ({ status: 503 });
+    await round();
+    assert.deepEqual([states(), await alerts()], [['ann issued'], ['ca-revocation-failed']]);
+    server.intercept = null;
+    await round();
+    assert.deepEqual(states(), ['ann issued']);
+    await round(MINUTE_MS);
+    assert.deepEqual([states(), await alerts()], [['ann revoked'], []]);
+  });
+
+  it("follows an operator's revocation, with its reason; the user gets a new certificate", async () => {
+    await revokeCertificate(ports, signingKey('ann').certificate, 'keyCompromise', now());
+    await ports.seen();
+    await round();
+    assert.deepEqual(
+      [states(), orders()[0]?.revocationReason],
+      [['ann revoked', 'ann issued'], 'keyCompromise'],
+    );
+  });
+
+  it('waits a week for a user whom the directory may restore', async () => {
+    await retire('ann');
+    await round(6 * DAY_MS);
+    await synchronise('ann');
+    await round(2 * DAY_MS);
+    await retire('ann');
+    await round(6 * DAY_MS);
+    assert.deepEqual(states(), ['ann issued']);
+    await round(DAY_MS);
+    assert.deepEqual(states(), ['ann revoked']);
+  });
+
+  it('does not wait if the address goes to someone else', async () => {
+    await retire('ann');
+    await synchronise('ann', 'another');
+    await round();
+    assert.deepEqual(states(), ['ann revoked', 'ann issued']);
+  });
+
+  it('covers a former address once its user leaves', async () => {
+    await synchronise('anna', 'ann');
+    await retire('ann', at('anna'));
+    await round(8 * DAY_MS);
+    assert.deepEqual(states(), ['ann issued', 'anna issued']);
+    await change('anna', { type: 'RemovePerson' });
+    await round();
+    assert.deepEqual(states(), ['ann revoked', 'anna revoked']);
+  });
+
+  it('follows an erasure, which leaves no address behind', async () => {
+    const { certificate } = signingKey('ann');
+    await change('ann', { type: 'RemovePerson' });
+    await run(externalRequestDecider, externalRequestStream(at('ann')), { type: 'EraseExternalRequest' });
+    await run(certificateDecider, certificateStream(certificate), { type: 'EraseCertificate' });
+    assert.equal(ports.models.externalIssuing.ordered()[0]?.address, '@one.example.org');
+    await round();
+    assert.deepEqual(states(), ['ann revoked']);
+  });
+
+  it('covers a certificate that arrives after its user has left', async () => {
+    server.needsApproval = true;
+    await synchronise('ben');
+    await round();
+    await change('ben', { type: 'RemovePerson' });
+    server.needsApproval = false;
+    server.issue(orders()[1]!);
+    await round(HOUR_MS);
+    await round();
+    assert.deepEqual(states(), ['ann issued', 'ben revoked']);
+  });
+
+  it('is left to the operator if the protocol has none, and is not due if it is switched off', async () => {
+    const reasons = () => dueRevocations(ports.models, ports.nowMs()).map(({ why }) => why);
+    await connect({ protocol: 'est' });
+    await change('ann', { type: 'RemovePerson' });
+    await round();
+    assert.deepEqual(
+      [reasons(), await alerts()],
+      [['EST cannot revoke certificates'], ['ca-revocation-failed']],
+    );
+    await run(externalIssuersDecider, EXTERNAL_ISSUERS_STREAM, { type: 'RemoveExternalIssuer', domain: '*' });
+    assert.deepEqual(reasons(), ['the CA is no longer connected']);
+    await connect({ autoRevoke: undefined });
+    await round();
+    assert.deepEqual([reasons(), states()], [[], ['ann issued']]);
+  });
+});
+
+describe('a bulk reissue', () => {
+  const state = () => loadState(ports.ledger, reissueDecider, REISSUE_STREAM);
+
+  /** Starts like a gateway without local state, and runs until there is nothing to do. */
+  async function work(): Promise<string> {
+    const ledger = { ...ports.ledger, head: async () => ({ position: 0n, hash: new Uint8Array(32) }) };
+    const step = reissueStep({
+      ...{ ca: ports, models: ports.models, nowMs: ports.nowMs, node: 'one', wait: async () => {} },
+      ledger: ledger as Parameters<typeof reissueStep>[0]['ledger'],
+      authority: certificateAuthority(ports, settings),
+      feed: { reached: ports.seen },
+      external: { ports, settings },
+    });
+    for (let steps = 0; await step(); steps++) assert.ok(steps < 10, 'it does not end');
+    await ports.seen();
+    return (await state()).status;
+  }
+
+  async function begin(people: number, fields: Partial<ReissuePlan>): Promise<void> {
+    aheadMs += DAY_MS; // So the new certificates are backdated to before the start.
+    const plan = {
+      scope: { kind: 'all' },
+      keepKeys: false,
+      revoke: 'at-end',
+      reason: 'superseded',
+      perMinute: null,
+      first: null,
+      ...fields,
+    } as const;
+    await run(reissueDecider, REISSUE_STREAM, { type: 'BeginReissue', plan, people });
+  }
+
+  it('orders once for each user, in stages and within the limit, and revokes only what is replaced', async () => {
+    listed = { ann: { groups: ['public'] }, ben: { groups: ['public'] } };
+    await send('ann', 'ben', 'cid');
+    await connect({ group: 'public', ordersPerMonth: 1000 });
+    await round();
+    const internal = signingKey('cid').certificate;
+    const forecast = await forecastOrders(ports, { reissue: { kind: 'all' } }, ports.nowMs());
+    assert.deepEqual(forecast, { orders: 2, overLimit: 0 });
+    await begin(3, { first: 1, revoke: 'at-once' });
+    server.needsApproval = true;
+    assert.deepEqual([await work(), await work(), await round()], ['running', 'running', []]);
+    assert.deepEqual(states(), ['ann issued', 'ben issued', 'ann pending']);
+    server.needsApproval = false;
+    server.issue(orders()[2]!);
+    await round(HOUR_MS);
+    assert.equal(await work(), 'paused');
+    const { orders: used } = ports.models.externalIssuing.countsOf(
+      { domain: '*', group: 'public' },
+      ports.nowMs(),
+    );
+    await connect({ group: 'public', ordersPerMonth: used });
+    await run(reissueDecider, REISSUE_STREAM, { type: 'ResumeReissue', perMinute: null });
+    assert.deepEqual([await work(), orders().length], ['running', 3]);
+    await connect({ group: 'public' });
+    assert.equal(await work(), 'ended');
+    await round();
+    assert.deepEqual(states(), ['ann revoked', 'ben revoked', 'ann issued', 'ben issued']);
+    assert.deepEqual(
+      ['ann', 'ben', 'cid'].map((name) => signing(name).origin),
+      ['operator', 'operator', 'own-ca'],
+    );
+    assert.equal(ports.models.certificates.get(internal)?.status, 'revoked');
+  });
+
+  it("moves users from the built-in CA, and keeps a rejected user's certificate", async () => {
+    await send('ann', 'ben');
+    const old = ['ann', 'ben'].map((name) => signingKey(name).certificate);
+    await connect();
+    await begin(2, {});
+    server.intercept = ({ body }) =>
+      body.includes(at('ben')) ? digicertError(400, 'invalid_value', 'no') : null;
+    await work();
+    const ended = await state();
+    assert.deepEqual(ended.status === 'ended' && ended.failed.map(({ address }) => address), [at('ben')]);
+    assert.deepEqual(
+      old.map((sha256) => ports.models.certificates.get(sha256)?.status),
+      ['revoked', 'known'],
+    );
+  });
+});
+
+describe('a message whose sender has no certificate from the external CA yet', () => {
+  it('waits only for a limited time, and only for an order that can succeed', async () => {
+    let isWritable = true;
+    const waits = certificateWaits({ ...ports, waitMs: HOUR_MS, isWritable: async () => isWritable });
+    const mustWait = (name: string, waitedMs = 0): Promise<boolean> =>
+      waits.check(at(name), signingKey(name).keyId, ports.nowMs() - waitedMs).then(
+        () => false,
+        ({ code }) => code === 'certificate-pending' || assert.fail(code),
+      );
+    await send('ann', 'ben');
+    await connect();
+    assert.equal(await mustWait('ann'), false);
+    await connect({ whilePending: 'wait' });
+    assert.deepEqual([await mustWait('ann'), await mustWait('ann', HOUR_MS)], [true, false]);
+    isWritable = false;
+    assert.equal(await mustWait('ann'), false);
+    isWritable = true;
+    server.intercept = ({ body }) =>
+      body.includes(at('ben')) ? digicertError(400, 'invalid_value', 'no') : null;
+    await round();
+    assert.deepEqual([await mustWait('ann'), await mustWait('ben')], [false, false]);
+  });
+});
