@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
@@ -55,6 +55,18 @@ describe('the components of a package', () => {
     );
     checkLicences(parts);
     assert.match(copyrightText(parts), /@x\/a 1\.0\.0 \(MIT\)\n\nThe text of a\./);
+  });
+
+  it('include the snapshot of public roots, with its source and licence', () => {
+    const { sources, found } = example();
+    const path = 'node/admin/features/pki/public-roots/snapshot.json';
+    putFile(sources, path, readFileSync(path));
+    const { parts } = found();
+    checkLicences(parts);
+    assert.match(
+      copyrightText(parts),
+      /nss-certdata [\d.]+ \(MPL-2\.0\)\n\n.*certdata\.txt\n\n.*Mozilla Public/,
+    );
   });
 
   it('are only those that the program can reach', () => {

@@ -101,7 +101,8 @@ company-key:
   - CompanyKeyChosen: { keyId: k2 }
 key-residence:
   - KeyResidenceChosen: { authorities: true, signing: false, decryption: false, dkim: false }
-  - KeyResidenceChosen: { authorities: true, signing: false, decryption: false, dkim: false, openpgp: rsa3072 }
+  - KeyResidenceChosen:
+      { authorities: true, signing: false, decryption: false, dkim: false, openpgp: rsa3072 }
 openpgp/f1:
   - PartnerKeyImported:
       &openpgp {
