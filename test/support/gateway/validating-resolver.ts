@@ -1,4 +1,4 @@
-/** Unbound as a validating resolver on a free loopback port, with a zone that the test has signed. */
+/** Unbound as a validating resolver on a free port, with a zone that the test has signed. */
 import { execFileSync, spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -27,13 +27,14 @@ export interface DnsRecord {
 /** `signed`: the zone with these records is signed, and the resolver knows its key. `wrongly`: it knows a different key. */
 export async function startResolver(
   zones: readonly { zone: string; signed: boolean | 'wrongly'; records: readonly (DnsRecord | string)[] }[],
+  host = '127.0.0.1',
 ): Promise<Resolver> {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-resolver-'));
   const port = await freePort();
   const config = [
     'server:',
-    `  interface: 127.0.0.1@${port}`,
-    '  access-control: 127.0.0.0/8 allow',
+    `  interface: ${host}@${port}`,
+    `  access-control: ${host}/8 allow`,
     `  directory: "${folder}"`,
     '  chroot: ""',
     '  username: ""',
@@ -90,12 +91,12 @@ export async function startResolver(
     said += piece.toString();
   });
   await until(
-    () => isListening({ host: '127.0.0.1', port }),
+    () => isListening({ host, port }),
     STARTS_MS,
     () => `unbound does not answer: ${said}`,
   );
   return {
-    server: `127.0.0.1:${port}`,
+    server: `${host}:${port}`,
     add(record) {
       const run = ['-c', join(folder, 'unbound.conf'), 'local_data', record];
       execFileSync('/usr/sbin/unbound-control', run, { stdio: ['ignore', 'ignore', 'pipe'] });
