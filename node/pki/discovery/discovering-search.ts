@@ -31,8 +31,8 @@ interface Ports extends RecordPorts {
 
 interface Lookup {
   untilMs: number;
-  /** The state of the domain when the lookup ended. If an operator has since forgotten it, it is looked up again. */
-  wasKnown: boolean;
+  /** The statement in force when the lookup ended. A change by an operator or another gateway outdates the result. */
+  issued?: number | undefined;
   /** Resolves to the reason for a failure, or to null. */
   readonly failure: Promise<string | null>;
   state: 'running' | 'failed' | 'done';
@@ -49,12 +49,12 @@ export const discoverySources = (models: ReadModels, address: string): string[] 
 export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): PartnerKeySearch {
   const { models, node, nowMs } = ports;
   const lookups = new LRUCache<string, Lookup>({ max: DOMAINS_MAX });
-  const keysOf = (domain: string) => models.discoveredDomains.stateOf(domain)?.accepted.keys;
+  const inForce = (domain: string) => models.discoveredDomains.stateOf(domain)?.accepted;
 
   function recent(domain: string): Lookup | null {
     const lookup = lookups.get(domain);
-    const isCurrent = lookup && lookup.untilMs > nowMs() && !(lookup.wasKnown && !keysOf(domain));
-    return isCurrent ? lookup : null;
+    if (!lookup || lookup.state === 'running') return lookup ?? null;
+    return lookup.untilMs > nowMs() && lookup.issued === inForce(domain)?.issued ? lookup : null;
   }
 
   async function discover(domain: string, lookup: () => Lookup): Promise<string | null> {
@@ -78,21 +78,21 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
 
   function start(domain: string): Lookup {
     const failure = discover(domain, () => lookup).then((why) => {
-      const keys = keysOf(domain);
+      const { keys, issued } = inForce(domain) ?? {};
       const hasExpired = keys?.some(({ expiresAt }) => expiresAt !== null && expiresAt <= nowMs());
       lookup.untilMs = nowMs() + (why !== null || hasExpired ? MINUTE_MS : HOUR_MS);
-      lookup.wasKnown = keys !== undefined;
+      lookup.issued = issued;
       lookup.state = why === null ? 'done' : 'failed';
       return why;
     });
-    const lookup: Lookup = { untilMs: Infinity, wasKnown: false, failure, state: 'running', summary: null };
+    const lookup: Lookup = { untilMs: Infinity, failure, state: 'running', summary: null };
     lookups.set(domain, lookup);
     return lookup;
   }
 
   async function ask(domain: string, withinMs: number): Promise<LookupResult> {
     const lookup = recent(domain) ?? start(domain);
-    const hasKeys = (): boolean => (keysOf(domain)?.length ?? 0) > 0;
+    const hasKeys = (): boolean => (inForce(domain)?.keys.length ?? 0) > 0;
     await within(hasKeys() ? Math.min(withinMs, REFRESH_WAIT_MS) : withinMs, lookup.failure);
     if (hasKeys() || lookup.state === 'done') return NOT_FOUND;
     return {

@@ -282,7 +282,10 @@ describe('domain key discovery', () => {
     await assert.rejects(domainKeysService(clinic.parts).retire({ domain }, clinic.by('cli')), /Withdraw/);
     await usersService(clinic.parts).removeDomain({ domain }, clinic.by('cli'));
     await update();
-    await lookUpLater((await publication()).document);
+    await lookUpLater('<html>');
+    outside.document = (await publication()).document;
+    await discovery.lookUp({ domain }, sender.by('cli'));
+    assert.equal(await lookUp(), '', 'the earlier failure no longer delays mail');
     await lookUpLater(active);
     assert.deepEqual([keys()?.smime, keys()?.openpgp, keys()?.unusable], [null, null, undefined]);
     assert.equal((await events()).at(-1), 'DomainKeyWithdrawn');
