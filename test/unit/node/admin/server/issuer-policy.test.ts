@@ -1,0 +1,56 @@
+/** The defaults for a connection to an external CA, and which connection serves a user. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { encodeEvent } from '#domain/kernel/decider.ts';
+import {
+  type ExternalIssuer,
+  externalIssuersDecider,
+  issuerOfAddress,
+} from '#domain/pki/certificates/external-issuers.ts';
+import { policyFrom } from '#node/admin/features/pki/authorities/issuer-policy.ts';
+import { ReadModels } from '#projections/read-models.ts';
+
+const est = { domain: '*', protocol: 'est', url: 'https://ca.example/est', user: null, trust: null } as const;
+
+it('an EST connection stays readable for an earlier release unless a new setting is used', () => {
+  const schemaWith = (change: object): number => {
+    const policy = policyFrom(new ReadModels(), { ...est, ...change });
+    const decision = externalIssuersDecider.decide(
+      { type: 'SetExternalIssuer', ...est, ...policy, at: 1 },
+      [],
+    );
+    assert.ok(decision.kind === 'accepted');
+    return encodeEvent(externalIssuersDecider, decision.events[0]!).schema;
+  };
+  const fromTheForm = {
+    orderFor: 'senders',
+    whilePending: 'internal-ca',
+    autoRevoke: false,
+    ordersPerMonth: null,
+  };
+  assert.deepEqual([{}, fromTheForm, { autoRevoke: true }].map(schemaWith), [1, 1, 2]);
+});
+
+it("a vendor's limit applies from the start, and does not come back once it is removed", () => {
+  const models = new ReadModels();
+  const digicert = { ...est, protocol: 'digicert' } as const;
+  assert.equal(policyFrom(models, digicert).ordersPerMonth, 100);
+  models.externalIssuing.issuers = [digicert];
+  assert.equal(policyFrom(models, digicert).ordersPerMonth, undefined);
+});
+
+it("a group's connection comes first, then the domain's", () => {
+  const all: ExternalIssuer[] = [
+    { ...est, domain: 'example.org', group: 'Board' },
+    { ...est, domain: 'example.org', group: 'doctors' },
+    { ...est, group: 'Board' },
+    { ...est, domain: 'example.org' },
+    est,
+  ];
+  for (const [index, expected] of all.entries())
+    assert.equal(
+      issuerOfAddress(all.slice(index).reverse(), 'a@example.org', ['Doctors', 'board']),
+      expected,
+    );
+  assert.equal(issuerOfAddress(all, 'a@example.org', ['nurses']), all[3]);
+});
