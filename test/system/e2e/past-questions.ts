@@ -13,6 +13,7 @@ export type Answers = Readonly<Record<string, unknown>>;
 export const NEVER_DIFFER = {
   'certificates.firstUseKeys': 'changes only with DKIM-signed mail, and this gateway has no DNS server',
   'cloudGuide.usualHosts': 'worked out from the question alone',
+  'issuers.revocations': 'changes only after an external CA has issued, and none responds to this gateway',
   'notices.preview': 'draws the texts that come with the question',
   'pdf.preview': 'draws the template that comes with the question',
   'policy.conditions': 'part of the program',

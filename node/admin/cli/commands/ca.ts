@@ -217,13 +217,14 @@ export const commands: Commands = {
         rows,
         table(rows, {
           domain: (r) => r.domain,
-          group: (r) => r.group ?? null,
           protocol: (r) => r.protocol,
           server: (r) => r.url,
           user: (r) => r.user,
           product: (r) => r.product ?? null,
           certificates: (r) => r.issued,
           pending: (r) => r.waiting,
+          group: (r) => r.group ?? null,
+          'auto-revoke': (r) => (r.autoRevoke ? 'yes' : 'no'),
           'this month': (r) => `${r.ordersThisMonth}${r.ordersPerMonth ? ` of ${r.ordersPerMonth}` : ''}`,
         }),
         rows.map(({ problems, moreProblems }) =>

@@ -128,8 +128,9 @@ export const commands: Commands = {
     summary: 'Count the users who would get new certificates',
     options: scopeOptions,
     supportsAt: true,
-    async run({ api, print }, input) {
+    async run({ api, print, pastMs }, input) {
       const count = await api.issuance.countReissue.query({ scope: parseScope(input) });
+      if (pastMs !== undefined) return print({ people: count }, plural(count, 'user'));
       const forecast = await api.issuers.forecast.query({ reissue: parseScope(input) });
       print(
         { people: count, ...forecast },
