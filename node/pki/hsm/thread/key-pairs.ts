@@ -119,7 +119,12 @@ export function findCompletePair(
   return null;
 }
 
-const CURVE_ERRORS = [CKR_CURVE_NOT_SUPPORTED, pkcs11.CKR_MECHANISM_INVALID, pkcs11.CKR_GENERAL_ERROR];
+const CURVE_ERRORS = [
+  CKR_CURVE_NOT_SUPPORTED,
+  pkcs11.CKR_DOMAIN_PARAMS_INVALID,
+  pkcs11.CKR_MECHANISM_INVALID,
+  pkcs11.CKR_GENERAL_ERROR,
+];
 
 /** Modules differ in how they expect a curve to be named. */
 export const isCurveError = (error: unknown): boolean =>

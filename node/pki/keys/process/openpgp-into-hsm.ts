@@ -140,8 +140,9 @@ async function addSubkey(
     throw new KeysError('wrong-key-type', 'the token does not decrypt with the new subkey');
   };
   const ref = await generate(`${keyId}.1`, algorithm).catch((error: KeysError) => {
-    // Many tokens that sign with Ed25519 lack X25519.
-    if (error.code !== 'wrong-key-type' || algorithm.type === 'rsa') throw error;
+    // Many tokens that sign with Ed25519 lack X25519, and some report that like a failure of their own.
+    const isUnsupported = algorithm.type === 'x25519' || error.code === 'wrong-key-type';
+    if (!isUnsupported || algorithm.type === 'rsa') throw error;
     return generate(`${keyId}.2`, RSA_3072);
   });
   const body = keyPacketBody(ref.publicKey, 'encrypt', signingTime(primary));

@@ -36,7 +36,7 @@ export interface HsmImportRow {
   readonly problem: string | null;
 }
 
-type Models = Pick<ServiceDeps['models'], 'ownKeys'>;
+type Models = Pick<ServiceDeps['models'], 'ownKeys' | 'authorities'>;
 
 const GROUPS: readonly string[] = [...HSM_KEY_KINDS, 'imported', 'all'];
 
@@ -82,6 +82,15 @@ function select({ ownKeys }: Models, typed: readonly string[]): OwnKey[] {
 export const isSuperseded = ({ facts, status }: OwnKey): boolean =>
   facts.technology === 'openpgp' && facts.owner.kind === 'person' && status === 'retired';
 
+const isRoot = ({ owner }: KeyFacts): boolean => owner.kind === 'authority' && owner.id === ROOT_AUTHORITY_ID;
+
+/** Taking the root key offline deletes its data key, which also sealed the keys of the roots that it replaced. */
+const isOffline = ({ authorities }: Models, key: KeyFacts): boolean =>
+  isRoot(key) &&
+  [...authorities.authorities()].some(
+    ({ facts, keyIsAway }) => facts.authorityId === ROOT_AUTHORITY_ID && keyIsAway,
+  );
+
 /** The selected keys that are not in an HSM yet. The root key is moved only if it is named. */
 export async function planImport(
   models: Models,
@@ -91,9 +100,8 @@ export async function planImport(
   const rows: HsmImportRow[] = [];
   for (const key of select(models, terms)) {
     const { facts } = key;
-    if (facts.resident || isSuperseded(key)) continue;
-    const isRoot = facts.owner.kind === 'authority' && facts.owner.id === ROOT_AUTHORITY_ID;
-    const isSpared = isRoot && !terms.some((term) => isNamed(facts, term.toLowerCase()));
+    if (facts.resident || isSuperseded(key) || isOffline(models, facts)) continue;
+    const isSpared = isRoot(facts) && !terms.some((term) => isNamed(facts, term.toLowerCase()));
     const problem = isSpared
       ? `the root key is better kept offline; to import it, select ${ROOT_AUTHORITY_ID} by name`
       : await unsuitability(facts, lacks);
@@ -161,10 +169,11 @@ async function importKey(deps: ServiceDeps, key: OwnKey, by: Actor): Promise<str
 }
 
 /** The records whose sealed secret is that of a key in an HSM, each with the record that the HSM serves. */
-export function sealedCopies({ ownKeys }: Models): Map<OwnKey, OwnKey> {
+export function sealedCopies(models: Models): Map<OwnKey, OwnKey> {
+  const { ownKeys } = models;
   const copies = new Map<OwnKey, OwnKey>();
   for (const key of ownKeys.all()) {
-    if (!hasSealedCopy(key.facts)) continue;
+    if (!hasSealedCopy(key.facts) || isOffline(models, key.facts)) continue;
     const current = isSuperseded(key)
       ? ownKeys
           .allOfFingerprint(key.facts.fingerprint ?? '')

@@ -37,6 +37,9 @@ import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts
 import { parsedKey } from '#node/formats/crypto/openpgp/key-cache.ts';
 import { packetsOf, TAG } from '#node/formats/crypto/openpgp/packets.ts';
 import { hashFor, makeSignature } from '#node/formats/crypto/openpgp/signature-packet.ts';
+import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
+import { replaceRoot } from '#node/pki/ca/replace-root.ts';
+import { removeRootKey, saveRootKey } from '#node/pki/ca/root-key.ts';
 import { refusedPins } from '#node/pki/hsm/process/pin.ts';
 import { sessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import { hsmToken } from '#node/pki/hsm/process/token.ts';
@@ -261,7 +264,10 @@ describe('an existing key', () => {
       since: 0,
       facts: { ...keyOf('otto@example.org'), secret: secret! },
     } as const;
-    const models = { ownKeys: { all: () => [...ownKeys, sibling], allOfFingerprint: () => [] } };
+    const models = {
+      ...parts.models,
+      ownKeys: { all: () => [...ownKeys, sibling], allOfFingerprint: () => [] },
+    };
     const [row] = await planErasure({ ...parts, models } as never, [olga], {
       force: true,
       gateways: gateways(),
@@ -320,6 +326,23 @@ describe('an OpenPGP key generated in the token', () => {
     });
   }
 
+  for (const [name, fault] of Object.entries({
+    curve: 'x25519 320', // CKR_CURVE_NOT_SUPPORTED
+    parameters: 'x25519 304', // CKR_DOMAIN_PARAMS_INVALID
+    template: 'x25519 19', // CKR_ATTRIBUTE_VALUE_INVALID
+    derivation: 'derive 7', // CKR_ARGUMENTS_BAD
+  })) {
+    it(`gets RSA subkeys if the token rejects the ${name} for X25519`, async () => {
+      const address = `no-${name}@example.org`;
+      await choose('curve25519');
+      faulty.be(fault);
+      await create(address);
+      await assertRenews(address);
+      const listing = gnupg.run(['--with-colons', '--list-keys', address]).toString();
+      assert.deepEqual(listing.match(/(?<=^[ps]ub:.:)\d+:\d+/gm), ['255:22', '3072:1', '3072:1']);
+    });
+  }
+
   it('answers a damaged session key packet with a random key, not with an error', async () => {
     for (const address of ['rsa2048@example.org', 'nistp521@example.org', 'olga@example.org']) {
       const pkesk = pkeskOf(encryptTo(address));
@@ -332,5 +355,19 @@ describe('an OpenPGP key generated in the token', () => {
       ];
       for (const damaged of variants) assert.notDeepEqual(await open(damaged), await open(damaged));
     }
+  });
+});
+
+describe('a root key that is offline', () => {
+  it('is not offered for import, and leaves no sealed copy of the root that it replaced', async () => {
+    assert.deepEqual(await moveIn(ROOT_AUTHORITY_ID), [null]);
+    const settings = caSettingsOf(parts.settings);
+    await replaceRoot(parts, settings, [], by());
+    const saved = await saveRootKey(parts, 'secret', by());
+    assert.ok(saved.kind === 'done');
+    const removed = await removeRootKey(parts, settings, { p12: saved.value, password: 'secret' }, by());
+    assert.equal(removed.kind, 'done');
+    await awaitReadModels(parts);
+    assert.deepEqual([await erase(ROOT_AUTHORITY_ID), await moveIn(ROOT_AUTHORITY_ID)], [[], []]);
   });
 });

@@ -17,6 +17,8 @@
  *   rejects N   a template for a new secret key is rejected if it has attribute N
  *   wrapped     private keys cannot be created from plaintext, as in FIPS mode
  *   mute        private keys are imported without permission to decrypt
+ *   x25519 N    generating an X25519 key returns error N
+ *   derive N    C_DeriveKey returns error N
  *   stored      secret keys cannot be created as session objects
  *   wrap N      C_WrapKey returns error N
  */
@@ -144,7 +146,15 @@ static CK_RV CreateObject(CK_SESSION_HANDLE session, CK_ATTRIBUTE_PTR template, 
 }
 
 static CK_RV DeriveKey(CK_SESSION_HANDLE session, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE base, CK_ATTRIBUTE_PTR template, CK_ULONG count, CK_OBJECT_HANDLE_PTR key) {
-  return gone() ? CKR_DEVICE_REMOVED : real->C_DeriveKey(session, mechanism, base, template, count, key);
+  CK_RV rv = gone() ? CKR_DEVICE_REMOVED : fault("derive", 0);
+  return rv ? rv : real->C_DeriveKey(session, mechanism, base, template, count, key);
+}
+
+/* Only an X25519 key is generated without permission to sign. */
+static CK_RV GenerateKeyPair(CK_SESSION_HANDLE session, CK_MECHANISM_PTR mechanism, CK_ATTRIBUTE_PTR public, CK_ULONG publicCount, CK_ATTRIBUTE_PTR private, CK_ULONG privateCount, CK_OBJECT_HANDLE_PTR publicKey, CK_OBJECT_HANDLE_PTR privateKey) {
+  for (CK_ATTRIBUTE_PTR one = private; one < private + privateCount; one++)
+    if (one->type == CKA_SIGN && !*(CK_BBOOL *)one->pValue && fault("x25519", 0)) return fault("x25519", 0);
+  return real->C_GenerateKeyPair(session, mechanism, public, publicCount, private, privateCount, publicKey, privateKey);
 }
 
 static CK_RV WrapKey(CK_SESSION_HANDLE session, CK_MECHANISM_PTR mechanism, CK_OBJECT_HANDLE by, CK_OBJECT_HANDLE key, CK_BYTE_PTR out, CK_ULONG_PTR outSize) {
@@ -172,6 +182,7 @@ CK_RV C_GetFunctionList(CK_FUNCTION_LIST_PTR_PTR list) {
   ours.C_GetMechanismInfo = GetMechanismInfo;
   ours.C_DecryptInit = DecryptInit;
   ours.C_GenerateKey = GenerateKey;
+  ours.C_GenerateKeyPair = GenerateKeyPair;
   ours.C_CreateObject = CreateObject;
   ours.C_DeriveKey = DeriveKey;
   ours.C_WrapKey = WrapKey;
