@@ -1,11 +1,16 @@
 /** Background jobs that order, collect and revoke certificates at external CAs. They run on one gateway at a time. */
 
 import { randomUUID } from 'node:crypto';
-import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import { type ExternalIssuer, issuerId } from '#domain/pki/certificates/external-issuers.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { CaSettings } from './ca-ports.ts';
-import { type IssuerPorts, isBeingSent, requestFromIssuer } from './external-enrolment.ts';
+import {
+  type EnrolmentSubject,
+  type IssuerPorts,
+  isBeingSent,
+  requestFromIssuer,
+} from './external-enrolment.ts';
 import {
   isPursued,
   issuerOfUser,
@@ -51,19 +56,14 @@ export async function enrolDuePeople(
   const mayContinue = async (): Promise<boolean> => !signal.aborted && (await isActive());
   if (models.externalIssuing.issuers.length === 0 || !(await mayContinue())) return;
 
-  const { requests } = models.externalIssuing;
-  const failing = new Set<string>();
-  for (const [address, request] of requests) {
-    const isBackingOff = request.status === 'waiting' && request.why !== '' && request.askAt > nowMs();
-    if (isBackingOff && isPursued(models, address)) failing.add(request.issuer);
-  }
-  for (const [address, request] of requests) {
-    if (request.status !== 'waiting' || failing.has(request.issuer)) continue;
-    if (nowMs() < request.askAt || isBeingSent(request, nowMs()) || !isPursued(models, address)) continue;
-    if (!(await mayContinue())) return;
+  const failing = unavailableIssuers(models, nowMs(), nowMs());
+  for (const [address, request] of models.externalIssuing.requests) {
+    if (request.status !== 'waiting' || nowMs() < request.askAt || isBeingSent(request, nowMs())) continue;
     const issuer = pendingAt(models, address);
+    if (!issuer || failing.has(issuerId(issuer)) || !isPursued(models, address)) continue;
+    if (!(await mayContinue())) return;
     await lookUp(ports, [address]);
-    if (issuer && !(await submit(options, issuer, address))) failing.add(issuer.url);
+    if (!(await submit(options, issuer, address))) failing.add(issuerId(issuer));
   }
 
   const due = [...models.people.people()]
@@ -71,17 +71,17 @@ export async function enrolDuePeople(
     .map(({ address }) => address)
     .sort((a, b) => Number(isAwaited(b)) - Number(isAwaited(a)));
   await lookUp(ports, due);
-  const unavailable = unavailableIssuers(models);
+  const unavailable = unavailableIssuers(models, nowMs());
   let orders = 0;
   for (const address of due) {
     // A round takes a while, in which users and connections may change.
     const person = models.people.person(address);
     const issuer = person && issuerOfUser(ports, person);
-    if (!issuer || issuer === 'unknown' || unavailable.has(issuer.url)) continue;
+    if (!issuer || issuer === 'unknown' || unavailable.has(issuerId(issuer))) continue;
     if (!wantsCertificate(issuer, person) || !takesOrders(models, issuer, nowMs())) continue;
     if (!needsOrder(models, person, nowMs())) continue;
     if (++orders > ORDERS_MAX || !(await mayContinue())) return;
-    if (!(await submit(options, issuer, address))) unavailable.add(issuer.url);
+    if (!(await submit(options, issuer, address))) unavailable.add(issuerId(issuer));
   }
 }
 
@@ -93,7 +93,16 @@ async function submit(
 ): Promise<boolean> {
   const { url } = issuer;
   const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: 'external CA', atMs: ports.nowMs() };
-  const person = { address, name: ports.models.people.person(address)?.name ?? '', keepsRefusedKey: true };
+  const { models } = ports;
+  const person: EnrolmentSubject = {
+    address,
+    name: models.people.person(address)?.name ?? '',
+    keepsRefusedKey: true,
+    needsOrder() {
+      const current = models.people.person(address);
+      return current !== null && needsOrder(models, current, ports.nowMs());
+    },
+  };
   try {
     const result = await requestFromIssuer(ports, settings, issuer, person, meta);
     await ports.seen();

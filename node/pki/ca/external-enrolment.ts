@@ -63,6 +63,8 @@ export interface EnrolmentSubject {
    * key type.
    */
   readonly keepsRefusedKey: boolean;
+  /** Checked against current read models before a new order, since another caller may just have got a certificate. */
+  readonly needsOrder?: () => boolean;
 }
 
 export type EnrolmentResult =
@@ -108,12 +110,8 @@ export async function requestFromIssuer(
   }
   const sentElsewhere = { kind: 'waits', askAtMs: meta.atMs + SENDING_MS, why: '' } as const;
   if (state.status === 'waiting' && isBeingSent(state, meta.atMs)) return sentElsewhere;
-  if (
-    state.status === 'waiting' &&
-    state.why !== '' &&
-    !(await claimRetry(ports, stream, stored, state, meta))
-  )
-    return sentElsewhere;
+  const isRetry = state.status === 'waiting' && (state.why !== '' || state.askAt === state.since);
+  if (isRetry && !(await claimRetry(ports, stream, stored, state, meta))) return sentElsewhere;
   const pending =
     state.status === 'waiting'
       ? state
@@ -170,7 +168,10 @@ export async function requestFromIssuer(
   }
 }
 
-/** An operator may retry a failed request at any time, so each retry is recorded first. Returns false if one is running. */
+/**
+ * An operator may retry a failed or interrupted request at any time, so each retry is recorded first. Returns false if
+ * one is running.
+ */
 async function claimRetry(
   { ledger }: IssuerPorts,
   stream: string,
@@ -194,7 +195,10 @@ function nextAttemptAt(since: number, askAtMs: number | null, at: number): numbe
   return Math.round(Math.min(askAt, at + RETRY_DELAY_MAX_MS));
 }
 
-/** Records the request before sending it, because the certificate is useless if the key is lost. Returns null if another was recorded since `stored` was read. */
+/**
+ * Records the request before sending it, because the certificate is useless if the key is lost. Returns null if another
+ * caller got there first.
+ */
 async function createRequest(
   ports: IssuerPorts,
   settings: CaSettings,
@@ -203,7 +207,8 @@ async function createRequest(
   stored: readonly StoredEvent[],
   meta: CommandMeta,
 ): Promise<PendingRequest | { readonly refusal: OrderRefusal } | null> {
-  if (issuer.ordersPerMonth !== undefined) await ports.seen();
+  if (person.needsOrder || issuer.ordersPerMonth !== undefined) await ports.seen();
+  if (person.needsOrder?.() === false) return null;
   if (isAtLimit(ports.models, issuer, meta.atMs)) return { refusal: 'order-limit' };
   const { address, name, keepsRefusedKey } = person;
   const { url } = issuer;

@@ -9,6 +9,7 @@ import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import {
   type ExternalIssuer,
   type ExternalIssuers,
+  issuerId,
   issuerOfAddress,
   issuerOfRequest,
   issuersOfAddress,
@@ -25,6 +26,7 @@ import { RENEW_BEFORE_MS } from './key-status.ts';
 const RETRY_REJECTED_MS = DAY_MS; // The user may have been added to the CA's directory meanwhile.
 const RENEW_AFTER_MS_MIN = 12 * HOUR_MS; // Private CAs may issue for a day at a time.
 const LIMITED_RENEW_AFTER_MS_MIN = 7 * DAY_MS; // A monthly limit means that orders are paid for.
+const HOLDS_UP_MS_MAX = DAY_MS; // A request that fails for longer may be failing for its user alone.
 const UNUSABLE_MAX = 3; // In a row. By then the product is at fault, not the user.
 
 /** Users' groups and attributes, from lists and directories. `ask` fetches those that `about` reports as unknown. */
@@ -132,14 +134,19 @@ export function pendingAt(
   return request.status === 'waiting' ? issuerOfRequest(externalIssuing.issuers, address, request) : null;
 }
 
-/** The URLs of the CAs that failed to respond. They get no new orders until a pending one goes through. */
-export function unavailableIssuers(models: ReadModels): Set<string> {
-  const urls = new Set<string>();
+/**
+ * The IDs of the connections with a failed request, which get no new orders until it goes through. Connections to one
+ * server may have different accounts. `retryAfter` leaves out the requests that are due again by then.
+ */
+export function unavailableIssuers(models: ReadModels, at: Instant, retryAfter = 0): Set<string> {
+  const ids = new Set<string>();
   for (const [address, request] of models.externalIssuing.requests) {
-    if (request.status === 'waiting' && request.why !== '' && isPursued(models, address))
-      urls.add(request.issuer);
+    if (request.status !== 'waiting' || request.why === '' || request.askAt <= retryAfter) continue;
+    const issuer = pendingAt(models, address);
+    if (issuer && at < request.since + HOLDS_UP_MS_MAX && isPursued(models, address))
+      ids.add(issuerId(issuer));
   }
-  return urls;
+  return ids;
 }
 
 /** An order that the CA has accepted is collected even if the user has left, so that it can be revoked. */

@@ -77,26 +77,31 @@ interface RevocationOptions {
   readonly isActive: () => Promise<boolean>;
 }
 
-/** One round. A CA that fails is not contacted again in it; the failure is recorded for all its certificates. */
+/**
+ * One round. A CA that fails is not contacted again in it. Its other certificates go first in the next round, unless it
+ * has said when to retry.
+ */
 export async function revokeDue(
   { ports, node, isActive }: RevocationOptions,
   signal: AbortSignal,
 ): Promise<void> {
   const { models, ledger, nowMs } = ports;
-  const failures = new Map<ExternalIssuer, RevocationResponse>();
+  const failures = new Map<ExternalIssuer, Extract<RevocationResponse, { kind: 'failed' }>>();
   for (const { certificate, reason, issuer } of dueRevocations(models, nowMs())) {
     const { sha256 } = certificate;
     const state = models.externalIssuing.revocationOf(sha256);
     const isInUse = models.certificates.get(sha256)?.status === 'known';
+    const failure = issuer && failures.get(issuer);
+    const isSkipped = failure && failure.askAtMs === undefined;
     const isTimeToAsk =
-      issuer && !obstacleOf(issuer) && (state.status !== 'failed' || state.askAt <= nowMs());
+      issuer && !obstacleOf(issuer) && !isSkipped && (state.status !== 'failed' || state.askAt <= nowMs());
     if (!isInUse && !isTimeToAsk) continue;
     if (signal.aborted || !(await isActive())) return;
     const why = certificate.left ? 'the user has left' : 'revoked on the gateway';
     const meta = { requestId: randomUUID(), actor: `node/${node}`, reason: why, atMs: nowMs() };
     if (isInUse) await revokeCertificate(ports, sha256, reason, metaForStep(meta, 'local'));
     if (!isTimeToAsk) continue;
-    const response = failures.get(issuer) ?? (await askIssuer(ports, issuer, sha256, reason));
+    const response = failure ?? (await askIssuer(ports, issuer, sha256, reason));
     if (response.kind === 'failed') failures.set(issuer, response);
     const stream = externalRevocationStream(sha256);
     await execute(ledger, externalRevocationDecider, stream, commandFor(response, nowMs()), meta);
@@ -109,7 +114,8 @@ function commandFor(
 ): Parameters<typeof externalRevocationDecider.decide>[0] {
   if (response.kind === 'revoked') return { type: 'ConfirmExternalRevocation', by: 'ca', at };
   // A rejection is retried too, since the account may be given the missing right.
-  const askAt = response.kind === 'refused' ? at + DAY_MS : (response.askAtMs ?? at);
+  const askAt =
+    response.kind === 'refused' ? at + DAY_MS : (response.kind === 'failed' && response.askAtMs) || at;
   return { type: 'FailExternalRevocation', why: response.why, askAt, at };
 }
 

@@ -1,7 +1,7 @@
 /** The part of a bulk reissue that concerns users of external CAs. Their requests in the log show how far each has got. */
 
 import type { Instant } from '#domain/kernel/decider.ts';
-import { type ExternalIssuer, issuerOfRequest } from '#domain/pki/certificates/external-issuers.ts';
+import { type ExternalIssuer, issuerId, issuerOfRequest } from '#domain/pki/certificates/external-issuers.ts';
 import type { CommandMeta } from '#node/storage/ledger/execute.ts';
 import type { EnrolledPerson } from '#projections/people.ts';
 import type { CaSettings } from './ca-ports.ts';
@@ -35,7 +35,7 @@ export async function routesFor(
     ports,
     people.map(({ address }) => address),
   );
-  const unavailable = unavailableIssuers(ports.models);
+  const unavailable = unavailableIssuers(ports.models, ports.nowMs());
   return people.map((person) => routeFor(ports, person, begunAt, unavailable));
 }
 
@@ -64,7 +64,7 @@ function routeFor(
   const isRefused = request.status === 'refused' && request.at >= begunAt;
   if (isRefused && issuerOfRequest(models.externalIssuing.issuers, address, request))
     return { person, kind: 'failed', why: request.why };
-  if (issuer === 'unknown' || unavailable.has(issuer.url) || !takesOrders(models, issuer, nowMs()))
+  if (issuer === 'unknown' || unavailable.has(issuerId(issuer)) || !takesOrders(models, issuer, nowMs()))
     return { person, kind: 'blocked' };
   return { person, kind: 'order', issuer };
 }
@@ -80,7 +80,7 @@ export async function orderFor(
   await ports.seen();
   const person = models.people.person(address);
   // The previous order may have reached the limit, or found the CA unavailable.
-  const route = person && routeFor(ports, person, begunAt, unavailableIssuers(models));
+  const route = person && routeFor(ports, person, begunAt, unavailableIssuers(models, ports.nowMs()));
   if (route?.kind !== 'order') return null;
   if (route.issuer === null) {
     await activateCertificate(ports, address, meta);

@@ -63,7 +63,9 @@ export type IssuerFailure = Extract<IssuerResponse, { kind: 'refused' | 'failed'
 export type RevocationResponse =
   /** Also if the certificate was already revoked. */
   | { readonly kind: 'revoked' }
-  /** `refused` is final; `failed` is worth retrying. */
+  /** The CA has the request, but has not carried it out yet. */
+  | { readonly kind: 'pending'; readonly why: string }
+  /** `refused` concerns this certificate; `failed` may concern all. */
   | IssuerFailure;
 
 /** The settings whose possible values a connection test can list. */

@@ -16,6 +16,7 @@ import type {
   EnrolmentRequest,
   HttpResponse,
   IssuerResponse,
+  RevocationResponse,
 } from './connector.ts';
 import { shortLine } from './connector.ts';
 import { personalName } from './personal-name.ts';
@@ -144,10 +145,12 @@ async function outcomeOf(call: Call, order: Order, nowMs: number): Promise<Issue
   return { kind: 'issued', certificates: (await download(call, certificate.id)).map(({ der }) => der) };
 }
 
-const AWAITS_APPROVAL = {
-  kind: 'failed',
-  why: 'an administrator must approve the revocation in CertCentral',
-} as const;
+/** Null if the order shows no revocation. */
+function revocationOf({ status, requests }: Order): RevocationResponse | null {
+  if (status === 'revoked') return { kind: 'revoked' };
+  if (!requests?.some((request) => request.type === 'revoke' && request.status === 'pending')) return null;
+  return { kind: 'pending', why: 'an administrator must approve the revocation in CertCentral' };
+}
 
 export const digicert: Connector = {
   settings: { secret: 'required', product: 'required', organisationId: 'optional' },
@@ -179,16 +182,12 @@ export const digicert: Connector = {
     attempt(async () => {
       const call = await client(ports, issuer);
       const order = await readOrder(call, certificate.serial.toUpperCase(), 'refused');
-      if (order.status === 'revoked') return { kind: 'revoked' };
-      if (order.requests?.some(({ type, status }) => type === 'revoke' && status === 'pending'))
-        return AWAITS_APPROVAL;
+      const earlier = revocationOf(order);
+      if (earlier) return earlier;
       const body = { skip_approval: true, ...(REASONS.includes(reason) && { revocation_reason: reason }) };
-      const response = await call('PUT', `order/certificate/${order.id}/revoke`, {
-        body,
-        rejection: 'refused',
-      });
-      const isPending = jsonOrNull(response, z.object({ status: z.literal('pending') })) !== null;
-      return isPending ? AWAITS_APPROVAL : { kind: 'revoked' };
+      await call('PUT', `order/certificate/${order.id}/revoke`, { body, rejection: 'refused' });
+      const why = 'DigiCert accepted the revocation but has not completed it yet';
+      return revocationOf(await readOrder(call, order.id)) ?? { kind: 'pending', why };
     }),
 
   test: (ports, issuer) =>

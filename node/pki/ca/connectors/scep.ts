@@ -3,6 +3,7 @@
  * encrypted, and the CA is pinned by `fingerprint`, so `url` may be plain HTTP. SCEP has no revocation.
  */
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
+import { unusableBecause } from '#domain/pki/certificates/external-request.ts';
 import { encodeDer, oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
@@ -164,8 +165,7 @@ async function issuedCertificates(
   const leaves = certificatesInFile(Buffer.concat(chunks)).filter(
     (item) => !isCa(item) && server.chain.some((ca) => issued(ca, item)),
   );
-  if (leaves.length === 0)
-    return { kind: 'refused', why: 'the response has no certificate from the pinned CA' };
+  if (leaves.length === 0) return { kind: 'refused', why: unusableBecause('it is not from the pinned CA') };
   return { kind: 'issued', certificates: [...leaves, ...server.chain].map(({ der }) => der) };
 }
 

@@ -199,7 +199,7 @@ export const swisssign: Connector = {
       };
       await call('revoke', [revocation], 'refused');
       if ((await find())?.status === 'REVOKED') return { kind: 'revoked' };
-      return { kind: 'failed', why: 'SwissSign accepted the revocation but has not completed it yet' };
+      return { kind: 'pending', why: 'SwissSign accepted the revocation but has not completed it yet' };
     }),
 
   test: (ports, issuer) =>

@@ -170,7 +170,7 @@ for (const vendor of VENDORS) {
     it('does not report a revocation that awaits approval as done', async () => {
       await ask('lou');
       server.needsApproval = true;
-      assert.deepEqual([(await revoke('lou')).kind, (await revoke('lou')).kind], ['failed', 'failed']);
+      assert.deepEqual([(await revoke('lou')).kind, (await revoke('lou')).kind], ['pending', 'pending']);
       server.revoke(ordersOf('lou')[0]!, undefined);
       assert.equal((await revoke('lou')).kind, 'revoked');
     });

@@ -122,17 +122,29 @@ async function send(...names: string[]): Promise<void> {
   await ports.seen();
 }
 
+/** As `keys request --send` does. */
+const request = (name: string, through = ports) =>
+  requestFromIssuer(
+    through,
+    settings,
+    issuer,
+    { address: at(name), name: '', keepsRefusedKey: false },
+    now(),
+  );
+
+const jobOptions = () => ({
+  ports,
+  settings,
+  node: 'one',
+  log: pino({ level: 'silent' }),
+  isActive: async () => true,
+});
+
 /** Runs both jobs once, and returns the users for whom orders were placed. */
 async function round(afterMs = 0): Promise<string[]> {
   aheadMs += afterMs;
   const { length } = server.orders;
-  const options = {
-    ports,
-    settings,
-    node: 'one',
-    log: pino({ level: 'silent' }),
-    isActive: async () => true,
-  };
+  const options = jobOptions();
   await revokeDue(options, RUNNING);
   await ports.seen();
   await enrolDuePeople(options, RUNNING);
@@ -206,20 +218,58 @@ describe('orders', () => {
 
   it('are placed once if two callers request or retry at the same time', async () => {
     await send('ann', 'ben');
-    const request = (name: string) =>
-      requestFromIssuer(
-        ports,
-        settings,
-        issuer,
-        { address: at(name), name: '', keepsRefusedKey: false },
-        now(),
-      );
     await Promise.all([request('ann'), request('ann')]);
     server.intercept = () => ({ status: 503 });
     await request('ben');
     server.intercept = null;
     await Promise.all([request('ben'), request('ben')]);
     assert.deepEqual(states(), ['ann issued', 'ben issued']);
+  });
+
+  it('are placed once if two callers take over from a gateway that stopped', async () => {
+    await send('ann');
+    const stop = () => Promise.reject(Object.assign(new Error('stopped'), { code: 'unavailable' }));
+    await assert.rejects(request('ann', { ...ports, fetch: { exchange: stop } }));
+    aheadMs += HOUR_MS;
+    await Promise.all([request('ann'), request('ann')]);
+    assert.deepEqual(states(), ['ann issued']);
+  });
+
+  it('are not repeated by the job if an operator has just collected the certificate', async () => {
+    await send('ann');
+    await connect();
+    server.needsApproval = true;
+    await round();
+    server.issue(orders()[0]!);
+    const ask = async (addresses: readonly string[]) => {
+      if (addresses.length > 0) await request('ann');
+    };
+    ports = { ...ports, directory: { ...ports.directory, ask } };
+    assert.deepEqual([await round(HOUR_MS), states()], [[], ['ann issued']]);
+  });
+
+  it('are not repeated by a gateway whose read models are behind', async () => {
+    await send('ann');
+    await connect();
+    await request('ann', { ...ports, seen: async () => {} });
+    await enrolDuePeople(jobOptions(), RUNNING);
+    assert.deepEqual(states(), ['ann issued']);
+  });
+
+  it("continue while another connection's API key is rejected by the same server", async () => {
+    listed = { ann: { groups: ['old'] } };
+    await send('ann', 'ben');
+    await connect({ group: 'old', secret: await gateway.seal('WITHDRAWN') });
+    await connect();
+    assert.deepEqual(await round(), ['ben']);
+  });
+
+  it("are held up for only a day by one user's request that keeps failing", async () => {
+    await send('ann', 'ben');
+    await connect();
+    server.intercept = ({ body }) => (body.includes(at('ann')) ? { status: 500 } : null);
+    assert.deepEqual([await round(), await round(HOUR_MS), await round(DAY_MS)], [[], [], ['ben']]);
+    assert.deepEqual(await alerts(), ['ca-orders-failed']);
   });
 });
 
@@ -240,6 +290,48 @@ describe('revocation at the CA', () => {
     assert.deepEqual(states(), ['ann issued']);
     await round(MINUTE_MS);
     assert.deepEqual([states(), await alerts()], [['ann revoked'], []]);
+  });
+
+  describe('for several users', () => {
+    const requested = () => server.requests.filter(({ method }) => method === 'PUT').length;
+
+    beforeEach(async () => {
+      await synchronise('ben');
+      await round();
+      for (const name of ['ann', 'ben']) await change(name, { type: 'RemovePerson' });
+    });
+
+    it('is requested for each, even if the first awaits approval', async () => {
+      const before = requested();
+      server.needsApproval = true;
+      await round();
+      await round(HOUR_MS);
+      assert.deepEqual([requested() - before, await alerts()], [2, ['ca-revocation-failed']]);
+    });
+
+    it('is not held up by a certificate for which it keeps failing', async () => {
+      const { serial } = orders()[0]!.certificate!;
+      server.intercept = ({ url }) => (url.pathname.endsWith(serial) ? { status: 500 } : null);
+      await round();
+      await round();
+      assert.deepEqual(states(), ['ann issued', 'ben revoked']);
+    });
+
+    it("waits for all of them as long as the CA's rate limit requires", async () => {
+      const { length } = server.requests;
+      server.intercept = () => ({ status: 429, headers: { 'retry-after': '3600' } });
+      await round();
+      await round(30 * MINUTE_MS);
+      assert.equal(server.requests.length, length + 1);
+    });
+  });
+
+  it('is not confirmed until the CA shows the order as revoked', async () => {
+    await change('ann', { type: 'RemovePerson' });
+    server.intercept = ({ method }) =>
+      method === 'PUT' ? { status: 201, body: { status: 'submitted' } } : null;
+    await round();
+    assert.deepEqual([states(), await alerts()], [['ann issued'], ['ca-revocation-failed']]);
   });
 
   it("follows an operator's revocation, with its reason; the user gets a new certificate", async () => {

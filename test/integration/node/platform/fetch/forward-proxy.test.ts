@@ -103,6 +103,15 @@ describe('a request through the proxy', () => {
     await proxy.logged(`CONNECT www.partner.test:${secure} 200 sealgate`);
   });
 
+  it('can be a PUT with an API key, as a revocation at DigiCert is', async () => {
+    const url = `https://www.partner.test:${secure}/revoke`;
+    const headers = { 'x-dc-devkey': 'KEY' };
+    const request = { ...limits, url, method: 'PUT', headers, body: Buffer.from('{}') } as const;
+    const end = await guardedExchange(request, own, through());
+    assert.equal(end.kind === 'ok' ? Buffer.from(end.bytes).toString() : end.detail, 'PUT {}');
+    assert.equal(seen.at(-1)?.headers['x-dc-devkey'], 'KEY');
+  });
+
   it('checks the certificate of the server inside the tunnel', async () => {
     const unknown = await get(`https://www.partner.test:${secure}/`, { ...through(), tlsCaFile: undefined });
     assert.deepEqual(unknown, {
