@@ -1,10 +1,11 @@
 /** Fetches what a domain publishes. A domain that publishes nothing costs one DNS query. Never rejects. */
+import { randomBytes } from 'node:crypto';
 import type { VerifiedStatement } from '#domain/pki/discovery/discovered-domain.ts';
 import { HTTPS_POINTER, isDiscoveryRecord, isWithdrawal } from '#domain/pki/discovery/statement.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { queryDane } from '#node/pki/key-search/sources.ts';
 import { TXT } from '#node/platform/fetch/dns-query.ts';
-import type { FetchPort } from '#node/platform/fetch/port.ts';
+import type { DnsResult, FetchPort } from '#node/platform/fetch/port.ts';
 import { documentUrl, recordName } from './locations.ts';
 import { readStatement, withKeys } from './verify-statement.ts';
 
@@ -35,9 +36,9 @@ const failure = ({ message }: Error): ChannelResult => ({ kind: 'failed', why: m
 export async function lookUpDomain(ports: Ports, domain: string): Promise<DomainLookup> {
   const name = recordName(domain);
   if (domain.startsWith('[') || name.length > DNS_NAME_CHARS_MAX) return { dnssec: NONE, https: NONE };
-  const response = await ports.fetch
-    .askDns({ name, type: TXT, timeoutMs: TIMEOUT_MS })
-    .catch(({ message }: Error) => ({ kind: 'failed', detail: message }) as const);
+  const response = await announcementOf(ports.fetch, domain).catch(
+    ({ message }: Error) => ({ kind: 'failed', detail: message }) as const,
+  );
   if (response.kind !== 'ok') {
     const failed = { kind: 'failed', why: `${name}: ${response.detail}` } as const;
     return { dnssec: failed, https: failed };
@@ -49,6 +50,26 @@ export async function lookUpDomain(ports: Ports, domain: string): Promise<Domain
     texts.some((text) => text.startsWith(HTTPS_POINTER)) ? fromHttps(ports, domain).catch(failure) : NONE,
   ]);
   return { dnssec, https };
+}
+
+/**
+ * Some zones fail for every name that they lack, for example because of a broken wildcard. They publish nothing, and their
+ * mail must not wait. A signed zone still counts as failed, since an attacker could cause the same errors.
+ */
+async function announcementOf(fetch: FetchPort, domain: string): Promise<DnsResult> {
+  const txt = (name: string): Promise<DnsResult> => fetch.askDns({ name, type: TXT, timeoutMs: TIMEOUT_MS });
+  const first = await txt(recordName(domain));
+  if (first.kind === 'ok') return first;
+  const [unknownName, apex] = await Promise.all([
+    txt(`_${randomBytes(6).toString('hex')}.${domain}`),
+    txt(domain),
+  ]);
+  if (unknownName.kind === 'ok' || apex.kind !== 'ok' || apex.validated) return first;
+  // During an outage, the resolver may still have the domain's TXT records. Nobody asks for this type.
+  const live = await fetch.dnsRecords({ name: domain, type: 'PTR', timeoutMs: TIMEOUT_MS, fresh: true });
+  if (live.kind !== 'none' && live.kind !== 'ok') return first;
+  const second = await txt(recordName(domain)); // An outage may have just ended.
+  return second.kind === 'ok' ? second : { kind: 'ok', validated: false, records: [] };
 }
 
 async function fromDns(

@@ -103,6 +103,7 @@ function isSignerUnrevoked(
 
 const HEAD_START_MS = 2_000; // A healthy responder replies within a few hundred milliseconds.
 const REFRESH_TIMEOUT_MS = 3_000;
+const LDAP_GRACE_MS = 1_000;
 
 type DefiniteStatus = Exclude<CertificateStatus, { kind: 'unknown' }>;
 
@@ -195,16 +196,31 @@ async function checkOcsp(
   return { kind, atMs, reason, ...(invalidFromMs !== undefined && { invalidFromMs }) };
 }
 
+const isHttp = (url: string): boolean => /^https?:/i.test(url);
+
+/** Many CAs publish each CRL by HTTP and by LDAP, which firewalls often drop. Once HTTP has answered, LDAP gets only a moment. */
 async function checkFetchedCrls(
   ports: StatusPorts,
   request: StatusQuery,
   urls: readonly string[],
 ): Promise<DefiniteStatus | null> {
-  await ports.lists.refresh(urls);
+  const byAll = refreshAndCheck(ports, request, urls, () => true);
+  if (urls.every(isHttp) || !urls.some(isHttp)) return byAll;
+  const byHttp = await refreshAndCheck(ports, request, urls, isHttp);
+  return byHttp ? ((await within(LDAP_GRACE_MS, byAll)) ?? byHttp) : byAll;
+}
+
+async function refreshAndCheck(
+  ports: StatusPorts,
+  request: StatusQuery,
+  urls: readonly string[],
+  isAwaited: (url: string) => boolean,
+): Promise<DefiniteStatus | null> {
+  await ports.lists.refresh(urls.filter(isAwaited));
   // CRLs point to their delta CRLs, and a delegated signer may itself be revoked.
   const found = ports.lists.at(urls);
   const more = found.flatMap(({ crl }) => [...crl.deltaUrls, ...signerCrlUrls(ports, request, crl)]);
-  await ports.lists.refresh(more);
+  await ports.lists.refresh(more.filter(isAwaited));
   const result = checkCachedCrls(ports, request, urls);
   return result.kind === 'unknown' ? null : result;
 }

@@ -175,7 +175,9 @@ export function certificateValidator(
     };
     const request = { ...constraints, intermediates: knownAuthorities(suppliedCertificates) };
     const problems: string[] = [];
-    const fetched = await missingIssuers(leaf, request, (item) => issuersOf(item, problems));
+    const fetched = await missingIssuers(leaf, request, (item, isRequired) =>
+      issuersOf(item, isRequired ? problems : []),
+    );
     const others = [...suppliedCertificates, ...fetched];
     const intermediates = knownAuthorities(others);
     const statuses: CertificateStatus[] = [];

@@ -5,27 +5,59 @@
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import { findPath, type PathRequest } from '#node/formats/crypto/x509/path-builder.ts';
+import type { PathFault } from '#node/formats/crypto/x509/path-validation.ts';
 
 const FETCHED_MAX = 4; // Per path. Each fetch may cost a full timeout.
 
-/** Returns the issuers fetched, if any. `fetchIssuers` fetches those of one certificate. */
+/** Fetches the issuers of one certificate. Without `isRequired`, a failure does not leave the verdict open. */
+type FetchIssuers = (
+  certificate: X509Certificate,
+  isRequired: boolean,
+) => Promise<readonly X509Certificate[]>;
+
+/** Returns the issuers fetched, if any. */
 export async function missingIssuers(
   leaf: X509Certificate,
   request: PathRequest,
-  fetchIssuers: (certificate: X509Certificate) => Promise<readonly X509Certificate[]>,
+  fetchIssuers: FetchIssuers,
 ): Promise<readonly X509Certificate[]> {
   const found: X509Certificate[] = [];
   for (let fetched = 0; fetched < FETCHED_MAX; fetched++) {
     const intermediates = new CertificatePool([...request.intermediates.all(), ...found]);
     const result = findPath(leaf, { ...request, intermediates });
-    if (result.ok || result.problem !== 'no-path') return found;
-    const top = chainOf(leaf, intermediates).at(-1)!;
-    if (top.isSelfIssued || top.extensions.issuerUrls.length === 0) return found;
-    const issuers = await fetchIssuers(top);
+    if (result.ok) return found;
+    const chain = chainOf(leaf, intermediates);
+    const top = chain.at(-1)!;
+    if (result.problem !== 'no-path' || top.isSelfIssued)
+      return [...found, ...(await replacements(chain, result, { ...request, intermediates }, fetchIssuers))];
+    if (top.extensions.issuerUrls.length === 0) return found;
+    const issuers = await fetchIssuers(top, true);
     if (!issuers.some((item) => top.isSignedBy(item))) return found;
     found.push(...issuers);
   }
   return found;
+}
+
+/**
+ * Fetches a replacement for a CA certificate at which the path fails: the renewal of an outdated one, or the cross-certificate
+ * of a new root. Senders include whatever their key file had. Returns nothing unless that makes the path valid.
+ */
+async function replacements(
+  chain: readonly X509Certificate[],
+  fault: PathFault,
+  request: PathRequest,
+  fetchIssuers: FetchIssuers,
+): Promise<readonly X509Certificate[]> {
+  const leaf = chain[0]!;
+  const isNewRoot = fault.problem === 'no-path' && chain.length > 2; // A public root issues no user certificates.
+  const isOutdated = ['expired', 'weak-algorithm'].includes(fault.problem) && fault.certificate !== leaf;
+  if (!isNewRoot && !isOutdated) return [];
+  const { subject } = isNewRoot ? chain.at(-1)! : fault.certificate;
+  const issued = chain.find(({ issuer }) => issuer.key === subject.key);
+  if (!issued?.extensions.issuerUrls.length) return [];
+  const found = await fetchIssuers(issued, false);
+  const intermediates = new CertificatePool([...request.intermediates.all(), ...found]);
+  return found.length > 0 && findPath(leaf, { ...request, intermediates }).ok ? found : [];
 }
 
 const SIGNATURES_MAX = 64; // As in path building: a message may carry a hundred CAs with the same name.

@@ -5,6 +5,7 @@ import { readOcspRequest } from '#node/formats/crypto/x509/ocsp-request.ts';
 import type { OcspCertStatus } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { writeOcspResponse } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
 import { certificateStatus } from '#node/pki/revocation/certificate-status.ts';
+import { crlCache } from '#node/pki/revocation/crl-cache.ts';
 import type { CrlStore, StoredCrl } from '#node/pki/revocation/crl-store.ts';
 import { issuerCache } from '#node/pki/revocation/issuer-cache.ts';
 import { ocspClient } from '#node/pki/revocation/ocsp-client.ts';
@@ -16,7 +17,7 @@ import {
   makeCrl,
 } from '../../../../support/node/formats/crypto/x509/made-crl.ts';
 import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { statusPortsHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { NO_FOLDER, statusPortsHere } from '../../../../support/node/pki/revocation/validation-here.ts';
 
 const HOUR = 3_600_000;
 const CRL = 'http://ca.example/ca.crl';
@@ -173,4 +174,32 @@ it('a timeout of LDAP or a web firewall is not taken for a missing CA certificat
       code: 'issuer-unavailable',
     });
   }
+});
+
+describe('a CRL that is published by LDAP and by HTTP', () => {
+  const LDAP = 'ldap://ca.example/cn=CA?certificateRevocationList';
+  const both = person(ca, { more: [distributionPoints({ at: LDAP }, { at: CRL })] }).certificate;
+  const served = async (shape: CrlShape): Promise<FetchResult> => ({
+    kind: 'ok',
+    bytes: makeCrl(ca, shape),
+    mediaType: '',
+  });
+  async function statusWith(ldap: Promise<FetchResult>, http: Promise<FetchResult>): Promise<string> {
+    const lists = crlCache({ get: ({ url }) => (url === LDAP ? ldap : http) }, NO_FOLDER, () => NOW);
+    const question = { certificate: both, issuer: ca.certificate, anchor: ca.certificate, others: [] };
+    const ports = { ...statusPortsHere(new Map(), () => NOW), lists };
+    return (await certificateStatus(ports, question, 60_000)).kind;
+  }
+
+  it('does not delay a message when a firewall drops LDAP', { timeout: 8000 }, async (t) => {
+    const ldap = Promise.withResolvers<FetchResult>();
+    t.after(() => ldap.resolve({ kind: 'timeout', detail: 'dropped' }));
+    assert.equal(await statusWith(ldap.promise, served({})), 'good');
+  });
+
+  it('is taken from LDAP if that is newer, or if HTTP fails', async () => {
+    const newer = served({ revoked: [both], thisUpdateMs: NOW });
+    assert.equal(await statusWith(newer, served({})), 'revoked');
+    assert.equal(await statusWith(served({}), Promise.resolve({ kind: 'failed', detail: 'down' })), 'good');
+  });
 });

@@ -6,6 +6,7 @@ import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-
 import { oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
 import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
 import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import {
   authority,
@@ -37,7 +38,8 @@ function stage(...roots: Parameters<typeof listOf>) {
   update(...roots);
   store.run({ type: 'ConfigurePublicRoots', enabled: true, at: NOW });
   const unknown: string[] = [];
-  const validate = { ...validationHere(() => NOW), issuersOf: async () => [issuing.certificate.der] };
+  const download = { issuers: async () => [issuing.certificate.der] };
+  const validate = { ...validationHere(() => NOW), issuersOf: () => download.issuers() };
   const validator = certificateValidator(
     store.models,
     validate,
@@ -51,7 +53,7 @@ function stage(...roots: Parameters<typeof listOf>) {
   const record = (...happenings: Happening[]): void => {
     for (const event of recorded(...happenings)) store.models.applyProvisional(event);
   };
-  return { ...store, update, validator, problemOf, unknown, record };
+  return { ...store, update, validator, problemOf, unknown, record, download };
 }
 
 const anchored = ({ certificate: { sha256, der, notAfterMs: notAfter } }: Made): Happening => ({
@@ -80,6 +82,23 @@ describe('a public root', () => {
     assert.equal(await stage(other, top).problemOf(bob, [expired, issuing]), null);
     const bare = person(issuing, { more: [accessTo({ issuer: 'http://ca.example/issuing.cer' })] });
     assert.equal(await stage(top).problemOf(bare, []), null);
+  });
+
+  it('is reached although the signature has an expired issuer, or a new root instead of its cross-certificate', async () => {
+    const more = [accessTo({ issuer: 'http://ca.example/issuer.cer' })];
+    const { problemOf, download } = stage(other);
+    const linked = authority(top, 'Linked', { more, ...years });
+    download.issuers = async () => [cross.certificate.der];
+    assert.equal(await problemOf(person(linked), [linked, top]), null);
+    const expired = authority(top, 'Issuing', { key: issuing.key, ...years, notAfter: NOW - DAY });
+    download.issuers = async () => [issuing.certificate.der];
+    assert.equal(await problemOf(person(issuing, { more }), [expired, cross]), null);
+    // A download that does not help leaves the verdict as it was.
+    const expiredCross = authority(other, 'Public Root', { key: top.key, ...years, notAfter: NOW - DAY });
+    download.issuers = async () => [expiredCross.certificate.der];
+    assert.equal(await problemOf(person(linked), [linked, top]), 'not-trusted');
+    download.issuers = () => Promise.reject(Object.assign(new Error('down'), { code: ISSUER_UNAVAILABLE }));
+    assert.equal(await problemOf(person(linked), [linked, top]), 'not-trusted');
   });
 
   it('requires emailProtection wherever there is an extended key usage', async () => {
