@@ -14,7 +14,11 @@ import { recordingArrivals } from '#node/mail/protect/cloud/record-arrival.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { certificateActivation } from '#node/mail/protect/key-learning/activate-certificates.ts';
 import { capabilityLearner, storedCapabilities } from '#node/mail/protect/key-learning/learn-capabilities.ts';
-import { type PendingKeys, storedKeyCheck } from '#node/mail/protect/key-learning/pending-keys.ts';
+import {
+  awaitSignerImports,
+  type PendingKeys,
+  storedKeyCheck,
+} from '#node/mail/protect/key-learning/pending-keys.ts';
 import { certificateImporter } from '#node/mail/protect/key-learning/store-certificate.ts';
 import { foundKeyImporter } from '#node/mail/protect/key-learning/store-found-keys.ts';
 import { openPgpKeyImporter } from '#node/mail/protect/key-learning/store-openpgp-key.ts';
@@ -239,7 +243,10 @@ function requestHandler(deps: Deps, shutdown: ShutdownStack): PoolOptions<unknow
         void learnCapabilities({ ...announced, capabilities: storedCapabilities(capabilities) });
       importCertificate(announced);
     },
-    activateFor,
+    async activateFor(recipients) {
+      await awaitSignerImports(learnPorts, recipients);
+      await activateFor(recipients);
+    },
     firstUse: firstUseHandler(deps),
     keepOpenPgpKey: openPgpKeyImporter(learnPorts),
     areKept: storedKeyCheck(learnPorts),

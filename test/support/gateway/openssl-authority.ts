@@ -12,7 +12,7 @@ export interface OpensslAuthority {
   readonly root: Buffer;
   run(args: readonly string[], input?: Buffer | string): Buffer;
   /** Creates `<name>.pem` and `<name>.key`, issued by the CA in `issuing.pem`. `address` is null for a certificate without one. */
-  issue(name: string, address: string | null, use?: Use): void;
+  issue(name: string, address: string | null, use?: Use, moreExtensions?: readonly string[]): void;
   /** A message signed by `<name>`; `along` names the certificates to include. */
   signedMail(mail: SignedMail): string;
   /** Decrypts a message with the keys of `<name>`. */
@@ -71,12 +71,13 @@ export function opensslAuthority(name: string): OpensslAuthority {
     folder,
     root: readFileSync(join(folder, 'root.pem')),
     run,
-    issue(who, address, use = 'both') {
+    issue(who, address, use = 'both', moreExtensions = []) {
       const extensions = [
         'basicConstraints=critical,CA:FALSE',
         `keyUsage=critical,${KEY_USAGE[use]}`,
         'extendedKeyUsage=emailProtection',
         ...(address === null ? [] : [`subjectAltName=email:${address}`]),
+        ...moreExtensions,
       ];
       certify(who, `/O=${name}/CN=${address?.split('@')[0] ?? who}`, extensions, 'issuing');
     },

@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer as createHttpServer } from 'node:http';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -98,6 +99,35 @@ it('rejects a truncated list, previews a complete one, and trusts its new root',
   const mail = `From: ${alice}\r\nTo: ${paul}\r\nSubject: reply\r\n\r\nconfidential\r\n`;
   await submit(gateway.insidePort, { from: alice, to: [paul], mail });
   assert.match((await gateway.arrival(paul)).text, /smime-type=(auth)?enveloped-data/i);
+});
+
+it('encrypts an immediate reply while the CA is slow to answer', async (t) => {
+  const sue = 'sue@partner.example';
+  const responder = createHttpServer(({ url }, response) => {
+    if (url === '/crl') response.end(crl);
+    else setTimeout(() => response.end('not an OCSP response'), 1500);
+  }).listen(0, '127.0.0.1');
+  t.after(() => responder.close());
+  await once(responder, 'listening');
+  const url = `http://127.0.0.1:${(responder.address() as AddressInfo).port}`;
+  writeFileSync(join(publicCa.folder, 'index'), '');
+  writeFileSync(
+    join(publicCa.folder, 'ca.cnf'),
+    '[ca]\ndefault_ca=c\n[c]\ndatabase=index\ndefault_md=sha256\n',
+  );
+  const crl = publicCa.run(
+    'ca -config ca.cnf -gencrl -crldays 1 -cert issuing.pem -keyfile issuing.key'.split(' '),
+  );
+  publicCa.issue('sue', sue, 'both', [
+    `authorityInfoAccess=OCSP;URI:${url}/ocsp`,
+    `crlDistributionPoints=URI:${url}/crl`,
+  ]);
+  const signed = publicCa.signedMail({ by: 'sue', from: sue, to: alice, subject: 'slow' });
+  await submit(gateway.outsidePort, { from: sue, to: [alice], mail: signed });
+  await gateway.arrival(alice, ({ text }) => text.includes('<slow@'));
+  const mail = `From: ${alice}\r\nTo: ${sue}\r\nSubject: reply\r\n\r\nconfidential\r\n`;
+  await submit(gateway.insidePort, { from: alice, to: [sue], mail });
+  assert.match((await gateway.arrival(sue)).text, /smime-type=(auth)?enveloped-data/i);
 });
 
 it('stops trusting a distrusted root, and shows the earlier state as it was', async () => {

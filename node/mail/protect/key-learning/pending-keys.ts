@@ -1,8 +1,10 @@
 /** Checks whether the keys and certificates from a message are stored, waiting for imports in progress. */
 
 import { setTimeout as wait } from 'node:timers/promises';
+import { addressKey } from '#domain/formats/address/address.ts';
 import { isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
+import { within } from '#node/platform/fetch/within.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp } from '../context/context.ts';
 import type { MailName } from '../pipeline/contracts/discovered-keys.ts';
@@ -11,8 +13,23 @@ const MESSAGE_ID_CHARACTERS_MAX = 200; // Real ones are shorter than 100.
 
 const WAIT_MS = 5_000; // Validating a new certificate contacts its CA, and the message must not wait long for that.
 
-/** Imports in progress, by certificate SHA-256 or key fingerprint. */
+const REPLY_WAIT_MS = 15_000; // Longer than a revocation check that gets no response.
+
+/** Imports in progress, by certificate SHA-256 or key fingerprint. That of a trusted signer is also listed by `signerKey`. */
 export type PendingKeys = Map<string, Promise<void>>;
+
+export const signerKey = (address: string): string => `signer ${addressKey(address)}`;
+
+/** Waits for these recipients' certificates, so that an automatic reply does not overtake the import and leave unencrypted. */
+export async function awaitSignerImports(
+  { models, pendingImports }: Pick<StoredKeyPorts, 'models' | 'pendingImports'>,
+  recipients: readonly string[],
+): Promise<void> {
+  if (pendingImports.size === 0) return;
+  const names = recipients.flatMap((address) => models.reach.namesOf(address));
+  const inFlight = names.flatMap((name) => pendingImports.get(signerKey(name)) ?? []);
+  await within(REPLY_WAIT_MS, Promise.all(inFlight));
+}
 
 interface StoredKeyPorts extends Pick<ProtectContext, 'models' | 'feed'> {
   readonly ledger: Pick<LedgerPort, 'head'>;

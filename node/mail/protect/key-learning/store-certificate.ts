@@ -17,7 +17,7 @@ import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
 import type { Outbox } from '../outbox/outbox.ts';
-import { importReason, type PendingKeys } from './pending-keys.ts';
+import { importReason, type PendingKeys, signerKey } from './pending-keys.ts';
 
 export type AnnouncementHandler = (announced: SignerAnnouncement) => void;
 
@@ -76,12 +76,16 @@ export function certificateImporter(ports: ImportPorts): AnnouncementHandler {
     if (forAnswers === null || models.people.domainOf(address) !== null) return;
     const { sha256 } = cachedCertificate(forAnswers.certificate);
     if (pendingImports.has(sha256) || !isNewCertificate(models.certificates.get(sha256))) return;
-    const pending = store(announced)
+    // Anyone can send the others, and must not be able to delay mail with them.
+    const keys = announced.isAttached || announced.untrustedSigner ? [sha256] : [sha256, signerKey(address)];
+    const pending: Promise<void> = store(announced)
       .catch((error: Error) =>
         log.warn({ error: error.message, address }, 'cannot import the certificate from a signed message'),
       )
-      .finally(() => pendingImports.delete(sha256));
-    pendingImports.set(sha256, pending);
+      .finally(() => {
+        for (const key of keys) if (pendingImports.get(key) === pending) pendingImports.delete(key);
+      });
+    for (const key of keys) pendingImports.set(key, pending);
   };
 }
 
