@@ -79,6 +79,10 @@ const SCHEMA_2_FIELDS = [
   'autoRevoke',
 ] as const satisfies readonly (keyof (ProtocolSettings & OrderPolicy))[];
 
+/** An EST or ACME connection without an order policy. Its certificates are taken to be free of charge. */
+export const isUnmetered = (issuer: ExternalIssuer): boolean =>
+  SCHEMA_2_FIELDS.every((field) => issuer[field] === undefined);
+
 type IssuerId = Pick<ExternalIssuer, 'domain' | 'group'>;
 
 export interface TlsIdentity {

@@ -13,6 +13,7 @@ import {
   issuerOfAddress,
   issuerOfRequest,
   issuersOfAddress,
+  isUnmetered,
 } from '#domain/pki/certificates/external-issuers.ts';
 import { isUnusable } from '#domain/pki/certificates/external-request.ts';
 import type { PersonFacts } from '#domain/policy/facts.ts';
@@ -81,11 +82,15 @@ export function needsOrder(
   const address = addressKey(person.address);
   const covering = issuersOfAddress(issuers, address);
   if (!covering.some((issuer) => wantsCertificate(issuer, person))) return false;
+  const mayCost = !covering.every(isUnmetered);
   // What a connected CA has answered stands even if the user's groups change, as they may do again and again.
   const request = externalIssuing.requestOf(address);
   if (request.status !== 'none' && issuerOfRequest(issuers, address, request)) {
     if (request.status === 'waiting') return false;
-    if (request.status === 'refused' && (isUnusable(request) || at < request.at + RETRY_REJECTED_MS))
+    if (
+      request.status === 'refused' &&
+      ((mayCost && isUnusable(request)) || at < request.at + RETRY_REJECTED_MS)
+    )
       return false;
   }
   const latest = externalIssuing.latestOf(address);
@@ -94,6 +99,7 @@ export function needsOrder(
     const issuer = issuerOfRequest(issuers, address, latest);
     if (issuer && at <= renewalTime(latest, issuer)) return false;
   }
+  if (!mayCost) return true;
   const signing = currentSmimeKeys(models, address, at, 0)?.signature.certificate;
   const known = signing === undefined ? null : certificates.get(signing);
   const isImported =
@@ -108,9 +114,13 @@ export const wantsCertificate = ({ orderFor }: ExternalIssuer, { smime }: Enroll
   smime !== null || orderFor === 'known-users';
 
 /** Counts from the certificate's arrival, so that a backdated one is not due at once. */
-function renewalTime({ at, notAfter }: OrderedCertificate, { ordersPerMonth }: ExternalIssuer): Instant {
-  const earliest = at + (ordersPerMonth === undefined ? RENEW_AFTER_MS_MIN : LIMITED_RENEW_AFTER_MS_MIN);
-  return Math.max(earliest, notAfter - Math.min(RENEW_BEFORE_MS, (notAfter - at) / 3));
+function renewalTime({ at, notAfter }: OrderedCertificate, issuer: ExternalIssuer): Instant {
+  const due = notAfter - Math.min(RENEW_BEFORE_MS, (notAfter - at) / 3);
+  if (isUnmetered(issuer)) return due;
+  return Math.max(
+    due,
+    at + (issuer.ordersPerMonth === undefined ? RENEW_AFTER_MS_MIN : LIMITED_RENEW_AFTER_MS_MIN),
+  );
 }
 
 export function isAtLimit({ externalIssuing }: ReadModels, issuer: ExternalIssuer, at: Instant): boolean {
@@ -119,7 +129,7 @@ export function isAtLimit({ externalIssuing }: ReadModels, issuer: ExternalIssue
 
 /** Automatic orders stop until an operator's request succeeds or the connection is changed. */
 export function isSuspended({ externalIssuing }: ReadModels, issuer: ExternalIssuer, at: Instant): boolean {
-  return externalIssuing.countsOf(issuer, at).unusable >= UNUSABLE_MAX;
+  return !isUnmetered(issuer) && externalIssuing.countsOf(issuer, at).unusable >= UNUSABLE_MAX;
 }
 
 export const takesOrders = (models: ReadModels, issuer: ExternalIssuer, at: Instant): boolean =>

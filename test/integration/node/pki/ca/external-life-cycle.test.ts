@@ -10,20 +10,29 @@ import {
   type ExternalIssuer,
   externalIssuersDecider,
 } from '#domain/pki/certificates/external-issuers.ts';
-import { externalRequestDecider, externalRequestStream } from '#domain/pki/certificates/external-request.ts';
+import {
+  externalRequestDecider,
+  externalRequestStream,
+  unusableBecause,
+} from '#domain/pki/certificates/external-request.ts';
 import { REISSUE_STREAM, type ReissuePlan, reissueDecider } from '#domain/pki/certificates/reissue.ts';
 import type { PersonFacts } from '#domain/policy/facts.ts';
 import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import { issuerAlerts } from '#node/admin/features/pki/authorities/issuer-alerts.ts';
 import { forecastOrders } from '#node/admin/features/pki/authorities/issuer-policy.ts';
 import type { Undated } from '#node/admin/server/api/service-deps.ts';
+import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { requestPem } from '#node/formats/crypto/x509/certificate-request.ts';
 import { certificateWaits } from '#node/mail/protect/requests/await-certificate.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { currentSmimeKeys } from '#node/pki/ca/certified-keys.ts';
 import { CONNECTORS } from '#node/pki/ca/connectors/connectors.ts';
 import { type IssuerPorts, requestFromIssuer } from '#node/pki/ca/external-enrolment.ts';
 import { enrolDuePeople } from '#node/pki/ca/external-enrolment-job.ts';
+import { needsOrder } from '#node/pki/ca/external-orders.ts';
 import { dueRevocations, revokeDue } from '#node/pki/ca/external-revocation.ts';
+import { requestForPerson } from '#node/pki/ca/person-csr.ts';
 import { reissueStep } from '#node/pki/ca/reissue-job.ts';
 import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
@@ -270,6 +279,65 @@ describe('orders', () => {
     server.intercept = ({ body }) => (body.includes(at('ann')) ? { status: 500 } : null);
     assert.deepEqual([await round(), await round(HOUR_MS), await round(DAY_MS)], [[], [], ['ben']]);
     assert.deepEqual(await alerts(), ['ca-orders-failed']);
+  });
+});
+
+describe('an EST connection without options', () => {
+  const plain = { protocol: 'est', secret: undefined, product: undefined, autoRevoke: undefined } as const;
+  const isDue = (name: string, afterMs = 0): boolean =>
+    needsOrder(ports.models, ports.models.people.person(at(name))!, ports.nowMs() + afterMs);
+
+  it('is not stopped by unusable certificates', async () => {
+    await connect(plain);
+    await send('ann');
+    const stream = externalRequestStream(at('ann'));
+    for (let day = 0; day < 3; day++) {
+      await run(externalRequestDecider, stream, {
+        type: 'RequestExternally',
+        keyId: 'k',
+        request: '',
+        issuer: issuer.url,
+      });
+      await run(externalRequestDecider, stream, {
+        type: 'RefuseExternalRequest',
+        why: unusableBecause('no'),
+      });
+    }
+    assert.deepEqual(
+      [isDue('ann'), isDue('ann', DAY_MS), await alerts()],
+      [false, true, ['ca-orders-failed']],
+    );
+  });
+
+  it('renews a certificate that lasts only hours', async () => {
+    await connect();
+    aheadMs += 30 * DAY_MS - 6 * HOUR_MS;
+    await send('ann');
+    await round();
+    assert.equal(isDue('ann', 5 * HOUR_MS), false);
+    await connect(plain);
+    assert.deepEqual([isDue('ann'), isDue('ann', 5 * HOUR_MS)], [false, true]);
+  });
+
+  it('does not wait for an imported certificate to expire', async () => {
+    aheadMs = -HOUR_MS;
+    await send('ann');
+    const csr = await requestForPerson(ports, settings, { address: at('ann'), name: '' }, now());
+    assert.ok(csr.kind === 'done');
+    const order = server.order(requestPem(csr.request), {});
+    const by = ['-CA', 'issuing.pem', '-CAkey', 'issuing.key', '-extfile', 'extensions', '-days', '365'];
+    const [leaf] = certificatesInFile(server.authority.run(['x509', '-req', ...by], order.csr));
+    await run(certificateDecider, certificateStream(leaf!.sha256), {
+      type: 'ImportCertificate',
+      origin: 'operator',
+      keyKnownFor: [],
+      ...factsOfCertificate(leaf!, null),
+    });
+    aheadMs = HOUR_MS;
+    await connect();
+    assert.equal(isDue('ann'), false);
+    await connect(plain);
+    assert.equal(isDue('ann'), true);
   });
 });
 
