@@ -7,6 +7,8 @@ export interface Statement {
   readonly domain: string;
   /** Seconds since the Unix epoch. Orders the statements of a domain. */
   readonly issued: number;
+  /** The domain's current signing key, in hex. It is signed too, or anyone could add a signature and pass for the successor. */
+  readonly signer: string;
   /** SHA-256 of the certificate, in hex. Both digests are null in a withdrawal. */
   readonly smime: string | null;
   /** SHA-256 of the binary OpenPGP public key, in hex. */
@@ -44,11 +46,12 @@ export const isWithdrawal = ({ smime, openPgp }: Pick<Statement, 'smime' | 'open
   smime === null && openPgp === null;
 
 export function statementBody(statement: Statement): string {
-  const { domain, issued, smime, openPgp } = statement;
+  const { domain, issued, signer, smime, openPgp } = statement;
   return [
     VERSION,
     `d=${domain}`,
     `t=${issued}`,
+    `k=${signer}`,
     `status=${isWithdrawal(statement) ? 'withdrawn' : 'active'}`,
     ...(smime === null ? [] : [`smime=${smime}`]),
     ...(openPgp === null ? [] : [`openpgp=${openPgp}`]),
@@ -65,7 +68,7 @@ export function parseStatement(text: string): SignedStatement | null {
   const body = text.slice(0, end);
   const tags = parseTags(body);
   const [first, ...others] = parseSignatures(text.slice(end + SIGNATURE_TAG.length));
-  if (!tags || !first) return null;
+  if (!tags || !first || tags.get('k') !== first.signer) return null;
   const [domain, time = ''] = [tags.get('d'), tags.get('t')];
   const keys = { smime: tags.get('smime') ?? null, openPgp: tags.get('openpgp') ?? null };
   const isValid =
@@ -73,7 +76,7 @@ export function parseStatement(text: string): SignedStatement | null {
     tags.get('status') === (isWithdrawal(keys) ? 'withdrawn' : 'active') &&
     Object.values(keys).every((digest) => digest === null || DIGEST.test(digest));
   return isValid && domain
-    ? { domain, issued: Number(time), ...keys, body, signatures: [first, ...others] }
+    ? { domain, issued: Number(time), signer: first.signer, ...keys, body, signatures: [first, ...others] }
     : null;
 }
 

@@ -91,7 +91,7 @@ async function recordStatement(
   const signers = [...added, ...(current?.signers ?? [])].slice(0, SIGNATURES_MAX);
   const follows = current?.issued ?? 0;
   const issued = Math.max(Math.floor(by.atMs / 1000), follows + 1);
-  const body = statementBody({ domain, issued, ...digestsOf(keys) });
+  const body = statementBody({ domain, issued, signer: signers[0]!.publicKey, ...digestsOf(keys) });
   const signatures = signers.map(async ({ keyId, publicKey: signer }) => {
     const value = await deps.keys.sign({ keyId, scheme: { scheme: 'ed25519' }, tbs: Buffer.from(body) });
     return { signer, value: Buffer.from(value).toString('base64') };

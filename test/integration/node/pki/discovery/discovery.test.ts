@@ -6,7 +6,7 @@
  */
 
 import assert from 'node:assert/strict';
-import { X509Certificate } from 'node:crypto';
+import { generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { HTTPS_POINTER } from '#domain/pki/discovery/statement.ts';
@@ -187,6 +187,19 @@ describe('domain key discovery', () => {
     assert.deepEqual(await events(), ['DomainKeyDiscovered', 'DomainKeyUpdated']);
     const decrypting = decryptCertificates(clinic.parts.models, BOB);
     assert.ok(decrypting.some(({ certificate }) => `smime/${digestOf(certificate)}` === old));
+  });
+
+  it('does not pin a signing key that was added to or removed from a genuine statement', async () => {
+    const { document } = await publisher.publish({ domain, newSigningKey: true }, clinic.by('cli'));
+    const { publicKey, privateKey } = generateKeyPairSync('ed25519');
+    const signer = publicKey.export({ format: 'der', type: 'spki' }).subarray(-32).toString('hex');
+    const value = sign(null, Buffer.from(document.split('; sig=')[0]!), privateKey).toString('base64');
+    const before = await events();
+    await lookUpLater(document.replace('; sig=', `; sig=${signer}:${value},`));
+    await lookUpLater(document.replace(/; sig=[^,]+,/, '; sig='));
+    assert.deepEqual(await events(), before);
+    await lookUpLater(document);
+    assert.deepEqual(await events(), [...before, 'DomainKeyUpdated']);
   });
 
   it('alerts the publisher to an outdated statement in DNS', async () => {

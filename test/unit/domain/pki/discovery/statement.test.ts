@@ -9,22 +9,23 @@ const hex = fc
   .uint8Array({ minLength: 32, maxLength: 32 })
   .map((bytes) => Buffer.from(bytes).toString('hex'));
 const value = `${'A'.repeat(86)}==`;
+const DIGEST = 'ab'.repeat(32);
 const statements = fc.record({
+  signer: fc.constant(DIGEST),
   domain: fc.domain(),
   issued: fc.integer({ min: 1, max: 2 ** 33 }),
   smime: fc.option(hex),
   openPgp: fc.option(hex),
 });
-const DIGEST = 'ab'.repeat(32);
 const signed = (body: string): string => withSignatures(body, [{ signer: DIGEST, value }]);
 
 describe('a domain key statement', () => {
   it('is read as it was written', () => {
-    const signers = fc.array(hex, { minLength: 1, maxLength: 8 });
+    const signers = fc.array(hex, { maxLength: 7 });
     fc.assert(
       fc.property(statements, signers, (statement, keys) => {
         const body = statementBody(statement);
-        const signatures = keys.map((signer) => ({ signer, value }));
+        const signatures = [DIGEST, ...keys].map((signer) => ({ signer, value }));
         assert.deepEqual(parseStatement(withSignatures(body, signatures)), {
           ...statement,
           body,
@@ -49,18 +50,24 @@ describe('a domain key statement', () => {
   });
 
   it('may have unknown tags', () => {
-    const read = parseStatement(signed(`v=MDK1; d=a.example; t=5; status=active; smime=${DIGEST}; pq=1`));
+    const read = parseStatement(
+      signed(`v=MDK1; d=a.example; k=${DIGEST}; t=5; status=active; smime=${DIGEST}; pq=1`),
+    );
     assert.equal(read?.smime, DIGEST);
   });
 
   for (const [problem, text] of Object.entries({
-    'is active without a known key': signed('v=MDK1; d=a.example; t=5; status=active; pq=1'),
-    'is withdrawn with a key': signed(`v=MDK1; d=a.example; t=5; status=withdrawn; smime=${DIGEST}`),
-    'repeats a tag': signed('v=MDK1; d=a.example; d=b.example; t=5; status=withdrawn'),
-    'has another version': signed('v=MDK2; d=a.example; t=5; status=withdrawn'),
-    'has no time': signed('v=MDK1; d=a.example; status=withdrawn'),
-    'has a tag after the signatures': `${signed('v=MDK1; d=a.example; t=5; status=withdrawn')}; x=1`,
-    'is unsigned': 'v=MDK1; d=a.example; t=5; status=withdrawn; sig=',
+    'is active without a known key': signed(`v=MDK1; d=a.example; k=${DIGEST}; t=5; status=active; pq=1`),
+    'is withdrawn with a key': signed(
+      `v=MDK1; d=a.example; k=${DIGEST}; t=5; status=withdrawn; smime=${DIGEST}`,
+    ),
+    'repeats a tag': signed(`v=MDK1; d=a.example; k=${DIGEST}; d=b.example; t=5; status=withdrawn`),
+    'has another version': signed(`v=MDK2; d=a.example; k=${DIGEST}; t=5; status=withdrawn`),
+    'has no time': signed(`v=MDK1; d=a.example; k=${DIGEST}; status=withdrawn`),
+    'has a tag after the signatures': `${signed(`v=MDK1; d=a.example; k=${DIGEST}; t=5; status=withdrawn`)}; x=1`,
+    'does not name its signing key': signed('v=MDK1; d=a.example; t=5; status=withdrawn'),
+    'names another signing key': signed(`v=MDK1; d=a.example; k=${'cd'.repeat(32)}; t=5; status=withdrawn`),
+    'is unsigned': `v=MDK1; d=a.example; k=${DIGEST}; t=5; status=withdrawn; sig=`,
   }))
     it(`is malformed if it ${problem}`, () => assert.equal(parseStatement(text), null));
 });
