@@ -70,6 +70,8 @@ export interface PublicRoots {
   /** When the store was last turned on. */
   readonly enabledAt: Instant | null;
   readonly origin: ListOrigin | null;
+  /** The date of the newest list so far. It is later than `origin.asOf` if an operator has gone back to an older one. */
+  readonly newestAsOf: Instant;
   readonly roots: readonly ListedRoot[];
   /** The fingerprints of roots that an update removed. */
   readonly removed: readonly string[];
@@ -102,6 +104,7 @@ export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, P
     settings: { enabled: false, additions: 'automatic', url: CCADB_URL },
     enabledAt: null,
     origin: null,
+    newestAsOf: 0,
     roots: [],
     removed: [],
     distrustedKeys: [],
@@ -151,7 +154,9 @@ export const publicRootsDecider: Decider<PublicRootsCommand, PublicRootsEvent, P
         const dates = new Map(event.changed.map(({ sha256, distrustAfter }) => [sha256, { distrustAfter }]));
         const kept = store.roots.filter(({ sha256 }) => !gone.has(sha256));
         const roots = [...kept.map((root) => ({ ...root, ...dates.get(root.sha256) })), ...event.added];
-        return { ...store, origin: event.origin, roots, removed: [...new Set([...store.removed, ...gone])] };
+        const { origin } = event;
+        const newestAsOf = Math.max(store.newestAsOf, origin.asOf);
+        return { ...store, origin, newestAsOf, roots, removed: [...new Set([...store.removed, ...gone])] };
       }
       case 'PublicRootTrusted':
         return {

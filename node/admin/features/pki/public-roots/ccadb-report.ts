@@ -13,7 +13,7 @@ const PEM = /^\s*'?-----BEGIN CERTIFICATE-----([\sA-Za-z0-9+/=]+)-----END CERTIF
 export function readCcadbReport(text: string): ListEntry[] {
   const rows = rowsOf(text).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
   const columnsOf = (cells: readonly string[] = []): number[] =>
-    [/^PEM( Info)?$/i, /^Distrust for (S\/?MIME|Email) After Date$/i, /^Trust Bits$/i].map((name) =>
+    [/^PEM( Info)?$/i, /^Distrust\b.*\b(S\/?MIME|E-?mail)\b/i, /^Trust Bits$/i].map((name) =>
       cells.findIndex((cell) => name.test(cell.trim())),
     );
   const headerAt = rows.findIndex(({ cells }) => columnsOf(cells)[0] !== -1);

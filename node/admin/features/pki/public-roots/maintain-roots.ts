@@ -88,12 +88,12 @@ export function rootMaintenance(deps: Deps): { readonly job: Job; readonly alert
 
   async function run(): Promise<void> {
     downloadAtMs ??= nowMs() + FIRST_DOWNLOAD_MS;
-    const { settings, origin } = models.publicRoots.store;
+    const { settings, newestAsOf } = models.publicRoots.store;
     if (!settings.enabled || !(await deps.leads())) {
       failure = null;
       return;
     }
-    const shipped = await shippedList(origin?.asOf);
+    const shipped = await shippedList(newestAsOf);
     if (shipped) {
       const command = { type: 'UpdatePublicRoots', ...shipped, force: true, at: nowMs() } as const;
       await record(ledger, command, 'software upgrade');

@@ -160,7 +160,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
     /** Absent fields are unchanged. Turning the store on also installs the shipped list, if that is newer. */
     async configure({ enabled, additions, url }: SettingsChange, by: Actor): Promise<void> {
       const { store } = models.publicRoots;
-      const shipped = enabled ? await shippedList(store.origin?.asOf) : null;
+      const shipped = enabled ? await shippedList(store.newestAsOf) : null;
       if (shipped)
         await execute({ type: 'UpdatePublicRoots', ...shipped, force: true }, metaForStep(by, 'snapshot'));
       const settings = {

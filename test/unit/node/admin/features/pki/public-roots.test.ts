@@ -175,6 +175,15 @@ describe('the background job', () => {
     }
   });
 
+  it('does not put the snapshot back over an older file that an operator has forced', async () => {
+    const shipped = (await shippedList())!;
+    const store = storeWith(shipped);
+    const list = listOf(...TEN);
+    store.update({ ...list, origin: { ...list.origin, asOf: shipped.origin.asOf - 1 } }, true);
+    await maintained(store, false).pass(HOUR_MS);
+    assert.equal(store.state().roots.length, TEN.length);
+  });
+
   it('gives a new gateway two days to replace an old snapshot', async () => {
     const store = rootStore();
     await enablePublicRoots(store.ledger, NOW);

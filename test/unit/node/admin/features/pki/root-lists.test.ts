@@ -48,6 +48,9 @@ it('reads only the email roots and the email distrust dates', () => {
     '"Owner","Trust Bits","Distrust for TLS After Date","Distrust for S/MIME After Date","PEM Info"\n';
   const full = header + row(a, 'Email') + row(b, 'Websites;Email', '2024.11.30') + row(c, 'Websites');
   assert.deepEqual(read(full), EXPECTED);
+  const withConstraints = REPORT.replaceAll('"\n', '",""\n').replace('""', '"Mozilla Applied Constraints"');
+  assert.deepEqual(read(withConstraints), EXPECTED);
+  assert.deepEqual(read(REPORT.replace('for S/MIME After Date', 'After Date (SMIME)')), EXPECTED);
 });
 
 it('rejects other lists, ambiguous dates and certificates that are no CAs', () => {
