@@ -24,6 +24,7 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { issuersWithoutStatus } from './issuers-without-status.ts';
 import { chainOf, missingIssuers } from './missing-issuers.ts';
+import { otherEncodings } from './other-encodings.ts';
 import { isRevokedFor, noPath, type PathVerdict, pathVerdict } from './path-verdict.ts';
 import { type CertificateValidator, LookupFailed } from './port.ts';
 import { type PublicTrust, publicTrust } from './public-trust.ts';
@@ -104,10 +105,13 @@ export function certificateValidator(
     authorities = new CertificatePool([...own, ...partnersAuthorities.values()]);
   }
 
+  const recordOf = (certificate: X509Certificate): KnownCertificate | null =>
+    otherEncodings(models, certificate).find(isRefused) ?? models.certificates.get(certificate.sha256);
+
   /** The candidate intermediate CAs. */
   function knownAuthorities(others: readonly X509Certificate[]): CertificatePool {
     // A message cannot reintroduce a CA that an operator has distrusted or revoked.
-    const accepted = others.filter(({ sha256 }) => !isRefused(models.certificates.get(sha256)));
+    const accepted = others.filter((item) => !isRefused(recordOf(item)));
     return accepted.length === 0 ? authorities : new CertificatePool([...authorities.all(), ...accepted]);
   }
 
@@ -117,7 +121,8 @@ export function certificateValidator(
     isExplicitlyTrusted = false,
   ): Promise<ValidationResult> {
     refresh();
-    const result = recordedVerdict(models.certificates.get(request.leaf.sha256), request.provenAtMs);
+    const revisionBefore = revision;
+    const result = recordedVerdict(recordOf(request.leaf), request.provenAtMs);
     const isByPath = request.below !== undefined && result === 'trusted';
     const recorded = isByPath ? 'by-path' : isExplicitlyTrusted && result === 'by-path' ? 'trusted' : result;
     if (recorded !== 'by-path' && recorded !== 'trusted') return noPath(recorded);
@@ -131,7 +136,7 @@ export function certificateValidator(
     // nothing.
     const isExpired = checked.problem === null && request.leaf.notAfterMs < nowMs();
     const verdict = isExpired ? { ...checked, unchecked: true } : checked;
-    if (revisionNow() !== revision) return verdict; // Do not cache a verdict that predates a change.
+    if (revisionNow() !== revisionBefore) return verdict; // Do not cache a verdict that predates a change.
     if (verdicts.size >= VERDICTS_MAX) verdicts.clear();
     const isPending = verdict.statuses?.some((status) => status.kind === 'unknown' && !status.noSource);
     const forMs = isPending || verdict.issuerProblem ? UNKNOWN_MS : VERDICT_MS;
@@ -271,7 +276,7 @@ export function certificateValidator(
     knownPath(der, suppliedCertificates, usage) {
       refresh();
       const [leaf] = readableCertificate(der);
-      if (!leaf || isRefused(models.certificates.get(leaf.sha256))) return null;
+      if (!leaf || isRefused(recordOf(leaf))) return null;
       const intermediates = knownAuthorities(suppliedCertificates.flatMap(readableCertificate));
       const faultOf = (path: CertificatePath) =>
         privateAnchors.has(path.at(-1)!) ? null : (publicRoots?.faultOf(path) ?? null);
@@ -291,7 +296,7 @@ export function certificateValidator(
       const { problem, unchecked, issuerProblem } = result;
       // With no problem reported, a revocation must postdate the signature. The issuer may not know of one recorded
       // here.
-      const recordedAtMs = problem === null ? models.certificates.get(leaf.sha256)?.revocation?.at : null;
+      const recordedAtMs = problem === null ? recordOf(leaf)?.revocation?.at : null;
       const revokedLaterAtMs = result.revokedLaterAtMs ?? recordedAtMs ?? null;
       const identity = {
         name: nameText(leaf.subject),

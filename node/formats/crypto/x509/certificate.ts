@@ -111,6 +111,11 @@ export class X509Certificate {
     return this.subject.key === this.issuer.key;
   }
 
+  /** Whether the signed parts are identical. */
+  hasSameContent(other: X509Certificate): boolean {
+    return Buffer.compare(this.#tbs, other.#tbs) === 0;
+  }
+
   /** Cached by issuer key, so that a pool's CA certificates are not verified again for every message. */
   isSignedBy(issuer: X509Certificate): boolean {
     const known = this.#verifiedBy.get(issuer.publicKeySha256);

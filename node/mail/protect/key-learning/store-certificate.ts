@@ -13,6 +13,7 @@ import { cachedCertificate } from '#node/formats/crypto/x509/certificate-cache.t
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { SignerAnnouncement } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import { otherEncodings } from '#node/pki/validation/other-encodings.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp, type ProtectContext } from '../context/context.ts';
@@ -39,7 +40,9 @@ export async function importPath(
   reason: string,
 ): Promise<boolean> {
   const { models, node, nowMs } = ports;
-  const isNew = ({ sha256 }: X509Certificate): boolean => isNewCertificate(models.certificates.get(sha256));
+  const isNew = (certificate: X509Certificate): boolean =>
+    isNewCertificate(models.certificates.get(certificate.sha256)) &&
+    otherEncodings(models, certificate).length === 0;
   // The anchor is already stored. The leaf is imported last, so that it never lacks its path.
   const withoutAnchor = path.length > 1 ? path.slice(0, -1) : path;
   for (const certificate of withoutAnchor.filter(isNew).reverse()) {

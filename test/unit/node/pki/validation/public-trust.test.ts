@@ -1,27 +1,18 @@
 /** Paths that end at a public root: what they are good for, and what overrides them. */
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
-import { toBase64Url } from '#domain/kernel/canonical-json.ts';
-import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-certificates.ts';
-import { oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
-import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { DAY, NOW, authority, extension, make, person, reencoded, root, type Made } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
-import {
-  authority,
-  DAY,
-  extension,
-  type Made,
-  make,
-  NOW,
-  person,
-  root,
-} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
 import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { describe, it } from 'node:test';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { listOf, rootStore } from '../../../../support/node/pki/root-store.ts';
-import { type Happening, recorded } from '../../../../support/projections/history.ts';
+import { oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { recorded, type Happening } from '../../../../support/projections/history.ts';
+import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
 
 const years = { notBefore: NOW - 900 * DAY, notAfter: NOW + 900 * DAY };
 const top = root({ name: 'Public Root', ...years });
@@ -53,13 +44,23 @@ function stage(...roots: Parameters<typeof listOf>) {
   const record = (...happenings: Happening[]): void => {
     for (const event of recorded(...happenings)) store.models.applyProvisional(event);
   };
-  return { ...store, update, validator, problemOf, unknown, record, download };
+  return { ...store, update, validate, validator, problemOf, unknown, record, download };
 }
 
 const anchored = ({ certificate: { sha256, der, notAfterMs: notAfter } }: Made): Happening => ({
   anchor: sha256,
   event: { type: 'TrustAnchorAdded', sha256, der: toBase64Url(der), subject: '', notAfter, at: NOW },
 });
+const distrusted = ({ certificate }: Made): Happening[] =>
+  [
+    {
+      type: 'CertificateImported',
+      origin: 'operator',
+      ...factsOfCertificate(certificate, null),
+      at: NOW,
+    } as const,
+    { type: 'CertificateDistrusted', at: NOW } as const,
+  ].map((event) => ({ certificate: certificate.sha256, event }));
 const distrust = { type: 'DistrustPublicRoot', sha256: top.certificate.sha256, at: NOW } as const;
 
 describe('a public root', () => {
@@ -164,13 +165,37 @@ describe("an operator's decision", () => {
   it('to distrust a CA in the certificate list also wins over the public list', async () => {
     for (const ca of [top, issuing]) {
       const { problemOf, record } = stage(top, other);
-      const facts = factsOfCertificate(ca.certificate, null);
-      const certificate = facts.sha256;
-      record(
-        { certificate, event: { type: 'CertificateImported', origin: 'operator', ...facts, at: NOW } },
-        { certificate, event: { type: 'CertificateDistrusted', at: NOW } },
-      );
+      record(...distrusted(ca));
       assert.equal(await problemOf(bob, [issuing, cross]), 'not-trusted');
+    }
+  });
+
+  it('to distrust a root is not undone by a validation that was under way', async () => {
+    const { problemOf, run, validate } = stage(top, other);
+    const [asked, response] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const { statusOf } = validate;
+    validate.statusOf = (request) => {
+      asked.resolve();
+      return response.promise.then(() => statusOf(request));
+    };
+    const early = problemOf(bob);
+    await asked.promise;
+    run(distrust);
+    assert.equal(await problemOf(bob), 'not-trusted');
+    response.resolve();
+    await early;
+    assert.equal(await problemOf(bob), 'not-trusted');
+  });
+
+  it('to distrust a certificate covers its other encodings', async () => {
+    for (const refused of [bob, issuing]) {
+      const { problemOf, record, validate } = stage(other);
+      validate.issuersOf = async () => [];
+      record(anchored(top));
+      const problem = () => problemOf(reencoded(bob), [reencoded(issuing)]);
+      assert.equal(await problem(), null);
+      record(...distrusted(refused));
+      assert.equal(await problem(), 'not-trusted');
     }
   });
 

@@ -221,3 +221,10 @@ export function opensslVerdict(question: OpensslQuestion): string {
     return fault ?? 'OK';
   });
 }
+
+/** The same certificate with another fingerprint: its outer length, which is not signed, has a leading zero. */
+export function reencoded(made: Made): Made {
+  const { der } = made.certificate;
+  const padded = Buffer.concat([Buffer.of(der[0]!, der[1]! + 1, 0), der.subarray(2)]);
+  return { ...made, certificate: readCertificate(padded) };
+}
