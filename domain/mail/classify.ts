@@ -41,6 +41,7 @@ export interface ClientKeys {
 interface EncryptionKeys extends ClientKeys {
   readonly failedLookup?: FailedLookup | undefined;
   readonly hasOnlyDomainKey?: boolean;
+  readonly mayUseDomainKey?: boolean;
   readonly client?: ClientKeys | undefined;
 }
 
@@ -172,6 +173,7 @@ function recipientFacts(
     ...(r.keySearch !== '' && { keySearch: r.keySearch }),
     ...(r.failedLookup && { failedLookups: [r.failedLookup] }),
     ...(r.hasOnlyDomainKey && { hasOnlyDomainKey: true }),
+    ...(r.mayUseDomainKey && { mayUseDomainKey: true }),
     form: r.form,
     exactProfile: r.exactProfile,
     ...(r.client && { client: clientFacts(r.client) }),

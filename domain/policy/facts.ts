@@ -186,6 +186,8 @@ export interface RecipientFacts {
   readonly failedLookups?: readonly FailedLookup[];
   /** The only known keys are discovered domain keys, so a personal key is still worth looking up. */
   readonly hasOnlyDomainKey?: true;
+  /** The recipient has a key, but discovery may supply another kind if the rule does not allow this one. */
+  readonly mayUseDomainKey?: true;
   /** The message format that an operator chose for this partner. If absent, only the rules decide. */
   readonly form?: MailForm | undefined;
   /** The partner's profile, if it allows only S/MIME with specific algorithms. */

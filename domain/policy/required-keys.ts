@@ -6,7 +6,7 @@ import type { CompiledRuleSet } from './compile.ts';
 import { directionOf, type MailFacts, type RecipientFacts, type SignMethod } from './facts.ts';
 import { planWithCommands } from './plan-commands.ts';
 
-/** Empty if the recipient has a personal or assigned key of any kind, because that key will be used. */
+/** Empty if the recipient has a personal or assigned key, unless the rule does not allow its kind and discovery applies. */
 export function requiredKeys(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
@@ -16,7 +16,8 @@ export function requiredKeys(
   const { possible } = recipient;
   if (recipient.comesBack) return []; // The recipient is on this gateway, so no other source would have the keys.
   const hasKey = (possible.smime || possible.openpgp) && !recipient.hasOnlyDomainKey;
-  if (directionOf(mail.zone, recipient.isOurs) !== 'outgoing' || hasKey) return [];
+  if (directionOf(mail.zone, recipient.isOurs) !== 'outgoing') return [];
+  if (hasKey && !recipient.mayUseDomainKey) return [];
   const required = new Set<SignMethod>();
   const recording: RecipientFacts['possible'] = {
     get smime() {
@@ -31,5 +32,5 @@ export function requiredKeys(
     ...(possible.webmail !== undefined && { webmail: possible.webmail }),
   };
   planWithCommands(ruleSet, mail, { ...recipient, possible: recording }, overriddenRules);
-  return [...required];
+  return hasKey && [...required].some((method) => possible[method]) ? [] : [...required];
 }

@@ -16,6 +16,8 @@ import { digestOf } from './locations.ts';
 
 /** Small enough to parse outside a worker thread, and to keep in memory for every domain. */
 const KEY_BYTES_MAX = 16 * 1024;
+/** A certificate without a key usage may hold a key that can only sign. */
+const ENCRYPTING_TYPE = /^(?:rsa|ec|x25519|ml-kem-\d+)$/;
 
 /** Throws an error whose message says what is wrong. */
 export function readStatement(text: string, domain: string, nowMs: number): SignedStatement {
@@ -59,7 +61,9 @@ export function certificateKey(der: Uint8Array): DomainKey {
   const certificate = readCertificate(der);
   const { publicKey, sha256: fingerprint, notAfterMs: expiresAt } = certificate;
   const isStrong = publicKey !== null && keyStrength(publicKey).strength === 'fine';
-  if (!isStrong || isCa(certificate) || !allowsMailUsage(certificate, 'encrypt'))
+  const canEncrypt =
+    ENCRYPTING_TYPE.test(publicKey?.asymmetricKeyType ?? '') && allowsMailUsage(certificate, 'encrypt');
+  if (!isStrong || !canEncrypt || isCa(certificate))
     throw new Error('the certificate is not suitable for encryption');
   return { technology: 'smime', fingerprint, bytes: toBase64Url(der), expiresAt };
 }

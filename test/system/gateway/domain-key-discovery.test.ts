@@ -152,13 +152,24 @@ describeInOwnNetwork('domain key discovery between two gateways', import.meta.fi
     await exchange(clinic, ALICE, lab, 'new-key@lab.example');
     const encrypt = (methods: string[]) => [{ actions: [{ do: 'encrypt', methods, otherwise: 'clear' }] }];
     const rules = [
-      { name: 'OpenPGP', when: { recipient: ['pgp@lab.example'] }, passes: encrypt(['openpgp']) },
+      {
+        name: 'OpenPGP',
+        when: { recipient: ['pgp@lab.example', 'erin@lab.example'] },
+        passes: encrypt(['openpgp']),
+      },
       { name: 'If possible', when: { direction: 'outgoing' }, passes: encrypt(['smime', 'openpgp']) },
     ];
     const file = join(folder, 'rules.json');
     writeFileSync(file, JSON.stringify({ ruleBook: { version: 1, rules } }));
     await change(clinic, `apply ${file} --prune`);
     assert.match(await exchange(clinic, ALICE, lab, 'pgp@lab.example'), /pgp-encrypted/);
+  });
+
+  it('uses the domain key if the rule does not allow the kind of key that the recipient has', async () => {
+    const secret = await send(clinic, ALICE, 'erin@lab.example');
+    const isLatest = ({ text }: { text: string }): boolean => text.includes(`<${messages}@test>`);
+    const { text } = await clinic.arrival('erin@lab.example', isLatest);
+    assert.deepEqual([/pgp-encrypted/.test(text), text.includes(secret)], [true, false]);
   });
 
   it('holds back mail for a domain whose announced document is unavailable, but not other mail', async () => {

@@ -6,7 +6,7 @@ import type { ClientKeys } from '#domain/mail/classify.ts';
 import { type PdfFacts, pdfFactsOf } from '#domain/partners/pdf/pdf-facts.ts';
 import { webmailFactsOf } from '#domain/partners/webmail/webmail-facts.ts';
 import { capabilitiesInUse, exactProfile, type ProfileName } from '#domain/pki/partners/partner.ts';
-import { type FailedLookup, UNLISTED } from '#domain/policy/facts.ts';
+import { type FailedLookup, type SignMethod, UNLISTED } from '#domain/policy/facts.ts';
 import { joinReasons, reason } from '#domain/policy/reasons.ts';
 import { type DeputyState, readersFor } from '#domain/users/deputy.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
@@ -16,7 +16,7 @@ import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { languageOf, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { clientKeysOf } from '#node/pki/keyring/client-keys.ts';
-import { type DiscoveredKeys, discoveredKeysFor } from '#node/pki/keyring/discovered-keys.ts';
+import { type DiscoveredKeys, discoveredKeysFor, isDiscoverable } from '#node/pki/keyring/discovered-keys.ts';
 import {
   certificateFor,
   type EncryptionValidator,
@@ -46,25 +46,26 @@ export const partnerKeysOf = async (
   openPgp: await openPgpKeyFor(models, address, nowMs),
 });
 
-/** Falls back to discovered domain keys, unless the recipient has another key or may have one. */
+/** Falls back to discovered domain keys, unless the recipient has a key for one of `methods` or may have one. */
 async function encryptionKeysOf(
   ports: Pick<RecipientPorts, 'models' | 'validator'>,
   address: string,
   nowMs: number,
+  methods: readonly SignMethod[] = ['smime', 'openpgp'],
 ): Promise<EncryptionKeys & { readonly discovered?: DiscoveredKeys }> {
   const own = await partnerKeysOf(ports, address, nowMs);
   const { certificate, openPgp } = own;
-  const discovered =
-    certificate.found || openPgp.found ? null : discoveredKeysFor(ports.models, address, nowMs);
+  const hasKey = methods.some((method) => (method === 'smime' ? certificate : openPgp).found);
+  const discovered = hasKey ? null : discoveredKeysFor(ports.models, address, nowMs);
   if (!discovered) return own;
-  if (certificate.unchecked) {
+  if (certificate.unchecked && methods.includes('smime')) {
     const isKeyKnown = Boolean(discovered.smime ?? discovered.openpgp ?? discovered.unusable);
     const unchecked = { ...certificate.unchecked, ...(isKeyKnown && { isKeyKnown }) };
     return { certificate: { ...certificate, unchecked }, openPgp };
   }
   return {
-    certificate: discovered.smime ? { found: discovered.smime, why: '' } : certificate,
-    openPgp: discovered.openpgp ? { found: discovered.openpgp, why: '' } : openPgp,
+    certificate: discovered.smime && !certificate.found ? { found: discovered.smime, why: '' } : certificate,
+    openPgp: discovered.openpgp && !openPgp.found ? { found: discovered.openpgp, why: '' } : openPgp,
     discovered,
   };
 }
@@ -81,7 +82,13 @@ export async function recipientKeys(
   const strictProfile = names
     .map((name) => exactProfile(models.partners.inForce(name)))
     .find((item) => item !== null);
-  const { discovered, ...found } = await encryptionKeysOf(ports, address, nowMs);
+  const { discovered, ...found } = await encryptionKeysOf(
+    ports,
+    address,
+    nowMs,
+    request.allowedMethods?.get(address),
+  );
+  const hasOneKind = !discovered && !found.certificate.found !== !found.openPgp.found;
   const { certificate, openPgp } = strictProfile ? restrictToProfile(found, strictProfile) : found;
   const failedLookup =
     discovered?.unusable ?? (await keysInDoubt(ports, address, found)) ?? certificate.unchecked;
@@ -102,6 +109,7 @@ export async function recipientKeys(
     whyNoCertificate: certificate.why,
     ...(failedLookup && { failedLookup }),
     ...(discovered && { hasOnlyDomainKey: true }),
+    ...(hasOneKind && isDiscoverable(models, address) && { mayUseDomainKey: true }),
     capabilities: names.map((name) => capabilitiesOf(models, name)).find((known) => known !== null) ?? null,
     form: names.map((name) => models.partners.inForce(name).form).find((known) => known !== undefined),
     openPgpKey: openPgp.found,

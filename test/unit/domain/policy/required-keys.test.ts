@@ -35,6 +35,14 @@ const rule = (when: object, ...actions: object[]) => ({ name: 'r', when, passes:
 const encrypt = (...methods: string[]) => ({ do: 'encrypt', methods, otherwise: 'clear' });
 
 describe('a missing key', () => {
+  it("is discovered if the rule does not allow the kind of the recipient's own key", () => {
+    const own = { possible: { smime: true, openpgp: false, pdf: true }, mayUseDomainKey: true } as const;
+    const rules = (...methods: string[]) => [rule({ always: true }, encrypt(...methods))];
+    assert.deepEqual(asked(rules('openpgp'), own), ['openpgp']);
+    assert.deepEqual(asked(rules('openpgp', 'smime'), own), []);
+    assert.deepEqual(asked(rules('openpgp'), { possible: own.possible }), []);
+  });
+
   it('is looked up if a rule would encrypt with it, even one that falls back to sending unencrypted', () => {
     assert.deepEqual(asked(null), ['smime', 'openpgp']);
     assert.deepEqual(asked([rule({ always: true }, encrypt('openpgp'))]), ['openpgp']);

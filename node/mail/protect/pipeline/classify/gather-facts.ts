@@ -45,11 +45,13 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
   const envelopeRecipients = header.envelope.recipients.map((r) => r.address);
   let ruleAddresses: readonly string[] = [];
   const lookedUp = new Set<string>();
-  // Usually one pass. More are needed for addresses that only the rules mention, and for directory lookups.
+  const allowedMethods = new Map<string, readonly SignMethod[]>();
+  // Usually one pass. More are needed for addresses that only the rules mention, for directory lookups and for domain keys.
   for (;;) {
     const policyContext = await requestFacts({
       ...request,
       recipients: [...envelopeRecipients, ...ruleAddresses],
+      ...(allowedMethods.size > 0 && { allowedMethods }),
     });
     const commands = effectiveCommands(policyContext.policy.book.book.commands);
     const classified = classifyMail(inspected, policyContext.facts, commands);
@@ -66,6 +68,14 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
     const missing = referenced.filter((address) => !recipientFacts.has(address));
     if (missing.length > 0) {
       ruleAddresses = [...ruleAddresses, ...missing];
+      continue;
+    }
+    const mayUseDomainKey = (address: string): boolean =>
+      recipientFacts.get(address)?.mayUseDomainKey === true && !allowedMethods.has(address);
+    const needed = [...recipientFacts.keys()].some(mayUseDomainKey) ? keysToFind(classified, ruleSetFor) : [];
+    const withWrongKind = [...needed].filter(([address]) => mayUseDomainKey(address));
+    if (withWrongKind.length > 0) {
+      for (const [address, methods] of withWrongKind) allowedMethods.set(address, methods);
       continue;
     }
     const files = inspected === repaired ? classified.facts.attachments : filesAndContainers(repaired);

@@ -90,8 +90,10 @@ export interface RecipientKeys {
   readonly whyNoCertificate: Reason;
   /** Set if a certificate may be usable but could not be validated. */
   readonly failedLookup?: FailedLookup | undefined;
-  /** `certificate` and `openPgpKey` are discovered domain keys. */
+  /** The keys that the rule can use are discovered domain keys. */
   readonly hasOnlyDomainKey?: boolean;
+  /** See `RecipientFacts`. */
+  readonly mayUseDomainKey?: boolean;
   /** The algorithms that the recipient's client supports, as announced or set by an operator; null if unknown. */
   readonly capabilities: readonly AlgorithmIdentifier[] | null;
   /** The message format that an operator set for this recipient. */
@@ -128,6 +130,8 @@ export interface FactsRequest {
   readonly cloud?: CloudOrigin;
   readonly receivedAtMs: number;
   readonly recipients: readonly string[];
+  /** The methods that the rule allows, for recipients whose own key is of another kind. */
+  readonly allowedMethods?: ReadonlyMap<string, readonly SignMethod[]>;
   /** The positions of the rule sets that the worker has cached, which are not sent again. */
   readonly ruleBooks: readonly string[];
   /** The version of the worker's cached `domainOwners`. If it is current, the response has an empty map. */

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, it } from 'node:test';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { certificateActivation } from '#node/mail/protect/key-learning/activate-certificates.ts';
 import type { Fact } from '#node/mail/protect/outbox/outbox.ts';
 import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
@@ -14,7 +15,13 @@ import {
   PER_CHAIN_MAX,
 } from '#node/pki/validation/inactive-certificates.ts';
 import { ReadModels } from '#projections/read-models.ts';
-import { DAY, make, person, root } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  DAY,
+  make,
+  person,
+  reencoded,
+  root,
+} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { validationHere } from '../../../../../support/node/pki/revocation/validation-here.ts';
 import { recorded } from '../../../../../support/projections/history.ts';
 
@@ -52,6 +59,7 @@ function gateway(layout = newLayout()) {
   });
   return {
     ...activation,
+    models,
     state,
     run: () => activation.job.run(new AbortController().signal),
     signed(signer: typeof bob, chain: readonly (typeof bob)[], oid = '1.1') {
@@ -152,4 +160,15 @@ it('is bounded in total and per CA, and evicts nothing that was seen in the last
   const counts = ['real', 'a0', 'a1'].map((name) => inactive.ofAddress(`${name}@x.example`).length);
   assert.deepEqual([inactive.all().length, counts], [INACTIVE_MAX, [1, 0, 1]]);
   assert.equal(keep('x'.repeat(20_000), 'large', at + 99 * DAY), false);
+});
+
+it('does not import another encoding of a stored certificate', async () => {
+  const { models, signed, trustRoot, run, state } = gateway();
+  const facts = factsOfCertificate(bob.certificate, null);
+  const event = { type: 'CertificateImported', origin: 'signed-mail', ...facts, at } as const;
+  for (const one of recorded({ certificate: facts.sha256, event })) models.applyProvisional(one);
+  signed(bob, [reencoded(bob), issuing]);
+  trustRoot();
+  await run();
+  assert.deepEqual(state.imported, [issuing.certificate.sha256]);
 });
