@@ -168,7 +168,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   const publicRoots = rootMaintenance({
     ...deps,
     mayDownload: !settings.tryOut && process.env.SEALGATE_TEST_NO_ROOT_DOWNLOAD === undefined,
-    leads: () => deps.cluster.leads('public-roots'),
+    leads: async () => (await deps.ledger.status()).writable && deps.cluster.leads('public-roots'),
   });
   const alertSources: AlertSources = {
     // One line for each feature that raises its own alerts (docs/development/developing.md).

@@ -1,18 +1,28 @@
 /** Paths that end at a public root: what they are good for, and what overrides them. */
 import assert from 'node:assert/strict';
-import { DAY, NOW, authority, extension, make, person, reencoded, root, type Made } from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
-import { ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
-import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
-import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import { describe, it } from 'node:test';
-import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
-import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-certificates.ts';
-import { listOf, rootStore } from '../../../../support/node/pki/root-store.ts';
-import { oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
-import { recorded, type Happening } from '../../../../support/projections/history.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
+import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-certificates.ts';
+import { oid, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
+import { OID } from '#node/formats/crypto/asn1/oid-table.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
+import { ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import {
+  authority,
+  DAY,
+  extension,
+  type Made,
+  make,
+  NOW,
+  person,
+  reencoded,
+  root,
+} from '../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import { accessTo } from '../../../../support/node/pki/revocation/openssl-responder.ts';
 import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
+import { listOf, rootStore } from '../../../../support/node/pki/root-store.ts';
+import { type Happening, recorded } from '../../../../support/projections/history.ts';
 
 const years = { notBefore: NOW - 900 * DAY, notAfter: NOW + 900 * DAY };
 const top = root({ name: 'Public Root', ...years });
