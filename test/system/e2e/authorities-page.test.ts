@@ -22,7 +22,7 @@ describe('the internal CA page', () => {
 
   it('shows the issuing CA and creates its successor with a reason', async () => {
     await page.goto(`${web.url}/certificates`);
-    await page.getByRole('link', { name: 'Built-in CA' }).click();
+    await page.getByRole('link', { name: 'Your CAs' }).click();
     await page.getByText('issues user certificates').waitFor();
     await page.getByRole('button', { name: 'New issuing CA' }).click();
     await page.getByLabel('Reason').fill('the old one ends');

@@ -31,8 +31,10 @@ describe('the domain key discovery page', () => {
     await page.getByText('HTTPS: the current statement').waitFor();
     await stage.check('domain key discovery');
     await stage.readableInDark('domain key discovery');
+    const oldKey = page.getByText(`Signing key:${' a1a1'.repeat(16)}`);
+    await oldKey.waitFor();
     await confirm('Approve');
-    await page.getByText(`Signing key: ${'a1'.repeat(32)}`).waitFor({ state: 'detached' });
+    await oldKey.waitFor({ state: 'detached' });
   });
 
   it('saves the domains to discover', async () => {

@@ -223,7 +223,7 @@ describe('the decrypt address', () => {
       attached(message(bob, 'clear', plain('hello'))),
     );
     assert.deepEqual(reply?.recipients, [carol]);
-    assert.equal(unquoted(reply.text).match(/none of your keys fits/g)?.length, 3);
+    assert.equal(unquoted(reply.text).match(/none of your keys matches/g)?.length, 3);
     assert.match(unquoted(reply.text), /4\. clear\r\nIt is not encrypted/);
     const unseen = file('smime.p7m', cms(plain('SECRET-unseen'), smime.domain));
     const mails = await forward(alice, 2, file('smime.p7m', domainCms), unseen);

@@ -85,7 +85,7 @@ function TraceView({ mail }: { mail: MessageTrace }) {
           {mail.reports.map((report) => (
             <Surface
               key={report.queueId}
-              title={t(isWebmailNotification(report, mail) ? 'mail.announcement' : 'mail.report', {
+              title={t(isNotification(report, mail) ? 'mail.announcement' : 'mail.report', {
                 to: report.recipients.join(', '),
               })}
             >
@@ -111,11 +111,12 @@ function TraceView({ mail }: { mail: MessageTrace }) {
   );
 }
 
-/** Whether a report is the notification that tells a recipient about a new webmail message. */
-const isWebmailNotification = (
+/** Whether a report is the reply to a decryption request, or tells a recipient about a new webmail message. */
+const isNotification = (
   { recipients }: MessageTrace['reports'][number],
-  { decision }: MessageTrace,
+  { decision, answers }: MessageTrace,
 ): boolean =>
+  answers.every(({ kind }) => kind === 'decrypt-request') ||
   (decision?.recipients ?? [])
     .filter(({ mailbox }) => mailbox)
     .some(({ copies }) => copies.some(({ deliverTo }) => recipients.includes(deliverTo)));

@@ -68,6 +68,8 @@ export function describeForecast(
   return `this ${verb} place ${plural(orders, 'order')} with an external CA${limited}`;
 }
 
+const LATER_ORDERS = 'further orders follow for new users and renewals';
+
 function describeState({ revoked, issues, key }: Output<'authorities.list'>[number]): string {
   if (revoked) return 'revoked';
   if (issues.length > 0) return `issues for ${issues.join(', ')}`;
@@ -287,7 +289,12 @@ export const commands: Commands = {
         connection: { domain, group, protocol, url, ...policy },
       });
       if (dryRun && (protocol === 'est' || protocol === 'acme')) {
-        print(forecast, 'nothing was tested, saved or ordered', describeForecast(forecast, 'would'));
+        print(
+          forecast,
+          'nothing was tested, saved or ordered',
+          describeForecast(forecast, 'would'),
+          LATER_ORDERS,
+        );
         return true;
       }
       if (dryRun) {
@@ -305,6 +312,7 @@ export const commands: Commands = {
               name: (r) => r.name,
             }),
           describeForecast(forecast, 'would'),
+          LATER_ORDERS,
         );
         return problem === null;
       }

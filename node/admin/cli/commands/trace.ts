@@ -172,7 +172,7 @@ const FIRST_USE: Readonly<Record<string, string>> = messageTexts.firstUseOutcome
 /** What the rules decided. The timeline shows whether delivery succeeded. */
 const DECISIONS = {
   delivered: 'queued',
-  deleted: 'deleted by rule',
+  deleted: 'discarded',
   hold: 'quarantined',
   'back-to-sender': 'bounced',
 };
@@ -200,7 +200,8 @@ function formatTrace(trace: Trace): Lines {
     decision.firstUse &&
       `trust on first use, ${shortId(decision.firstUse.key)}: ${FIRST_USE[decision.firstUse.outcome] ?? decision.firstUse.outcome}`,
     `decided at log position ${decision.position}, with the rules from position ${decision.ruleBookPosition}`,
-    `stages ${decision.stages.map(({ stage, us }) => `${stage} ${(us / 1000).toFixed(1)} ms`).join(', ')}`,
+    decision.stages.length > 0 &&
+      `stages ${decision.stages.map(({ stage, us }) => `${stage} ${(us / 1000).toFixed(1)} ms`).join(', ')}`,
     decision.recipients.map((recipient, i) => {
       const summary = trace.answers[i];
       return [
@@ -236,17 +237,19 @@ function formatSummary(summary: NonNullable<Trace['answers'][number]>): string {
     case 'not-possible':
       return `Not encrypted: encryption with ${summary.missing.map((method) => METHODS[method] ?? method).join(', ')} was not possible, and ${rule} allows sending it unencrypted.`;
     case 'not-asked':
-      return `Not encrypted: ${rule} does not require it.`;
+      return `Not encrypted: ${rule} ${summary.rule === '' ? 'requires' : 'does not require'} it.`;
     case 'meeting':
       return 'Not encrypted, because of the setting for meeting requests.';
     case 'inside':
-      return 'Not encrypted: the message is internal.';
+      return 'Not encrypted: the recipient is an internal mailbox.';
+    case 'decrypt-request':
+      return 'Processed as a decryption request.';
     case 'held':
       return `Quarantined${summary.rule === '' ? '' : ` by ${rule}`}: ${formatFailure(summary.why)}.`;
     case 'returned':
       return `Bounced: ${formatFailure(summary.why)}.`;
     case 'deleted':
-      return `Deleted by ${rule}.`;
+      return summary.rule === '' ? 'Discarded.' : `Deleted by ${rule}.`;
   }
 }
 
@@ -255,7 +258,7 @@ const STEPS: Readonly<Record<Trace['timeline'][number]['what'], string>> = {
   queued: 'queued',
   hold: 'quarantined',
   'back-to-sender': 'bounced',
-  deleted: 'deleted by rule',
+  deleted: 'discarded',
   'attempt-delivered': 'delivered',
   'attempt-deferred': 'deferred',
   'attempt-failed': 'failed',

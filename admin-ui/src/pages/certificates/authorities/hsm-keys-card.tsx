@@ -91,7 +91,7 @@ function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }
         />
       )}
       <Hint>{t('residentKeys.there', { count: keys.length })}</Hint>
-      {copies > 0 && <Hint>{t('residentKeys.copies', { count: copies })}</Hint>}
+      {copies > 0 && <Hint>{t('residentKeys.copies', { number: copies })}</Hint>}
       {singleCopyKeys.length > 0 && (
         <Notice tone="calm">{t('residentKeys.alone', { count: singleCopyKeys.length })}</Notice>
       )}

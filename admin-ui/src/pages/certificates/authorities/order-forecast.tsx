@@ -15,7 +15,8 @@ export function OrderForecast(request: Parameters<typeof api.issuers.forecast.qu
   return (
     <Notice tone={data.overLimit > 0 ? 'warn' : 'calm'}>
       {t('issuers.forecast', { count: data.orders })}{' '}
-      {data.overLimit > 0 && t('issuers.overLimit', { number: data.overLimit })}
+      {data.overLimit > 0 && t('issuers.overLimit', { number: data.overLimit })}{' '}
+      {request.connection && t('issuers.later')}
     </Notice>
   );
 }

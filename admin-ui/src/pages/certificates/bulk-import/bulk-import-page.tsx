@@ -118,7 +118,7 @@ export function BulkImportPage() {
                   {t(previewed === 'keys' ? 'import.compare' : `importMany.warning.${previewed}`)}
                 </Notice>
                 <TextInput
-                  label={t(previewed === 'keys' ? 'import.reason' : 'importMany.reason')}
+                  label={t(previewed === 'keys' ? 'import.reason' : 'reason.label')}
                   required={previewed !== 'keys'}
                   {...form.field('reason')}
                   maxLength={500}

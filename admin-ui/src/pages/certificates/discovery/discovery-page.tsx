@@ -18,10 +18,11 @@ import { useAction } from '../../../components/use-action.ts';
 import { splitList, useForm } from '../../../components/use-form.ts';
 import { CertificateTabs } from '../certificate-tabs.tsx';
 import { PublishedCard } from './published-card.tsx';
-import { DISCOVERY, Findings, StatementKeys } from './statement.tsx';
+import { DISCOVERY, Findings, SigningKey, StatementKeys } from './statement.tsx';
 
 export function DiscoveryPage() {
   const { t } = useTranslation();
+  const can = useCan();
   const query = useQuery({ queryKey: DISCOVERY, queryFn: () => api.discovery.state.query() });
   return (
     <>
@@ -32,6 +33,7 @@ export function DiscoveryPage() {
           <Stack gap="md">
             <SettingsCard key={JSON.stringify(state.settings)} settings={state.settings} />
             <Surface title={t('discovery.discovered')} flush>
+              {state.settings.enabled && can('discovery.lookUp') && <LookUpForm />}
               <RowList
                 name={t('discovery.discovered')}
                 rows={state.discovered.toSorted((a, b) => Number(!a.pending) - Number(!b.pending))}
@@ -56,16 +58,12 @@ function SettingsCard({ settings }: Pick<DiscoveryState, 'settings'>) {
     enabled: settings.enabled,
     only: settings.only.join(', '),
     except: settings.except.join(', '),
-    domain: '',
   });
-  const { enabled, only, except, domain } = form.values;
+  const { enabled, only, except } = form.values;
   const edited = { enabled, only: splitList(only), except: splitList(except) };
   const isChanged = (['enabled', 'only', 'except'] as const).some(
     (name) => String(edited[name]) !== String(settings[name]),
   );
-  const lookUp = useAction(() => api.discovery.lookUp.mutate({ domain: domain.trim() }), {
-    invalidates: [DISCOVERY],
-  });
   return (
     <Card title={t('discovery.settings')}>
       <Switch
@@ -76,7 +74,13 @@ function SettingsCard({ settings }: Pick<DiscoveryState, 'settings'>) {
       />
       {enabled &&
         (['only', 'except'] as const).map((name) => (
-          <TextInput key={name} label={t(`discovery.${name}`)} {...form.field(name)} disabled={disabled} />
+          <TextInput
+            key={name}
+            label={t(`discovery.${name}`)}
+            placeholder="partner.example, .ministry.example"
+            {...form.field(name)}
+            disabled={disabled}
+          />
         ))}
       {isChanged && (
         <Group>
@@ -88,16 +92,26 @@ function SettingsCard({ settings }: Pick<DiscoveryState, 'settings'>) {
           />
         </Group>
       )}
-      {settings.enabled && can('discovery.lookUp') && (
-        <InlineForm onSubmit={() => lookUp.mutate()}>
-          <TextInput label={t('discovery.lookUpDomain')} {...form.field('domain')} required />
-          <SecondaryButton type="submit" loading={lookUp.isPending}>
-            {t('discovery.lookUp')}
-          </SecondaryButton>
-        </InlineForm>
-      )}
-      <Findings action={lookUp} />
     </Card>
+  );
+}
+
+function LookUpForm() {
+  const { t } = useTranslation();
+  const form = useForm({ domain: '' });
+  const lookUp = useAction(() => api.discovery.lookUp.mutate({ domain: form.values.domain.trim() }), {
+    invalidates: [DISCOVERY],
+  });
+  return (
+    <Stack gap="xs" px="md" pb="md">
+      <InlineForm onSubmit={() => lookUp.mutate()}>
+        <TextInput label={t('discovery.lookUpDomain')} {...form.field('domain')} required />
+        <SecondaryButton type="submit" loading={lookUp.isPending}>
+          {t('discovery.lookUp')}
+        </SecondaryButton>
+      </InlineForm>
+      <Findings action={lookUp} />
+    </Stack>
   );
 }
 
@@ -143,7 +157,7 @@ function DiscoveredDomain({ row }: { row: DiscoveryState['discovered'][number] }
           onClose={() => setOpen(null)}
           invalidates={[DISCOVERY]}
         >
-          {open.step !== 'forget' && <Hint long>{t('discovery.signingKey', open)}</Hint>}
+          {open.step !== 'forget' && <SigningKey value={open.signingKey} />}
         </ReasonDialog>
       )}
     </Stack>

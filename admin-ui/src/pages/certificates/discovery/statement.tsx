@@ -4,6 +4,7 @@ import type { DiscoveryFindings, DiscoveryState } from '../../../api/types.ts';
 import { formatDate } from '../../../components/format.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { BodyText, Caption, LongText, StatusBadge } from '../../../components/text.tsx';
+import { formatFingerprint } from '../certificate-text.ts';
 
 export const DISCOVERY = ['discovery'];
 
@@ -23,9 +24,15 @@ export function StatementKeys({ statement: { keys, signingKey } }: { statement: 
           {problem && <StatusBadge tone="bad">{t(`discovery.problem.${problem}`)}</StatusBadge>}
         </BodyText>
       ))}
-      <Caption long>{t('discovery.signingKey', { signingKey })}</Caption>
+      <SigningKey value={signingKey} />
     </div>
   );
+}
+
+/** Shown in groups, because partners compare it over the telephone. */
+export function SigningKey({ value }: { value: string }) {
+  const { t } = useTranslation();
+  return <Caption long>{t('discovery.signingKey', { signingKey: formatFingerprint(value) })}</Caption>;
 }
 
 export function Findings({ action }: { action: { data?: DiscoveryFindings | undefined; error: unknown } }) {

@@ -22,6 +22,8 @@ export type PlainAnswer =
   | { readonly kind: 'meeting'; readonly rule: string }
   /** Addressed to an internal user. */
   | { readonly kind: 'inside'; readonly rule: string }
+  /** Sent to the decrypt address. Any copies are the results, for the requesting user. */
+  | { readonly kind: 'decrypt-request'; readonly rule: string }
   /** `why` is the code or text from the trace. */
   | { readonly kind: 'held' | 'returned'; readonly why: string; readonly rule: string }
   | { readonly kind: 'deleted'; readonly rule: string };
@@ -45,12 +47,16 @@ const stepsOf = ({ reasons, reasonCodes }: RecipientDecision): Message[] =>
   reasonCodes?.filter((one) => typeof one !== 'string') ??
   reasons.flatMap((text) => LEGACY_STEPS.find(([prefix]) => text.startsWith(prefix))?.[1] ?? []);
 
+export const isDecryptRequest = ({ reasonCodes = [] }: Pick<RecipientDecision, 'reasonCodes'>): boolean =>
+  reasonCodes.some((one) => typeof one !== 'string' && one.code.startsWith('decrypt.'));
+
 export function explainOutcome(decided: RecipientDecision): PlainAnswer {
   const { rule: name, end, why, copies } = decided;
   const rule = name ?? '';
   // It is the lookup, not the rule, that makes the message wait.
   if (end === 'hold') return { kind: 'held', why, rule: why === 'lookup-pending' ? '' : rule };
   if (end === 'back-to-sender') return { kind: 'returned', why: causeOf({ rule: name, why }), rule };
+  if (isDecryptRequest(decided)) return { kind: 'decrypt-request', rule };
   if (end === 'deleted') return { kind: 'deleted', rule };
   const protections = copies.map(({ protection }) => protectionKindOf(protection));
   const steps = stepsOf(decided);

@@ -8,6 +8,7 @@ import { directionOf } from '#domain/policy/facts.ts';
 import type { MailReport, RecipientReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { SendTraceRecord } from '#node/mail/send/queue/send-trace.ts';
 import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
+import { isDecryptRequest } from './explain-outcome.ts';
 import { type ProtectionKind, protectionKindOf } from './trace-terms.ts';
 
 export const COUNTED_JOURNALS = ['receive', 'protect', 'send'] as const;
@@ -75,8 +76,11 @@ function countReceived({ event, spoolId, zone, listener, sizeBytes }: Received):
 function countDecided(report: MailReport & { readonly event: string }, isOurs: IsOurs): Counted {
   if (report.event !== 'decided') return null;
   const { spoolId, zone, verdict, position } = report;
-  const results = report.recipients.map(({ recipient, end, copies }) => {
-    const direction = zone === undefined ? 'unknown' : directionOf(zone, isOurs(recipient));
+  const results = report.recipients.map((decided) => {
+    const { recipient, end, copies } = decided;
+    // The decrypt address is usually in no mail domain, but nothing leaves the organisation.
+    const isInternal = isOurs(recipient) || isDecryptRequest(decided);
+    const direction = zone === undefined ? 'unknown' : directionOf(zone, isInternal);
     const copy = copies.find(({ deliverTo }) => deliverTo === recipient) ?? copies[0];
     const departureProtection = copy === undefined ? 'none' : protectionKindOf(copy.protection);
     return `${direction} ${direction === 'incoming' ? arrivalProtection(verdict, departureProtection) : departureProtection} ${OUTCOMES[end]}`;

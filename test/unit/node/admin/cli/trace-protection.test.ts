@@ -55,3 +55,27 @@ it('shows a message as queued, never as delivered, while the next hop does not a
   assert.ok(printed.includes('  Encrypted with S/MIME, as required by the rule "All".'));
   assert.doesNotMatch(printed.join('\n'), /delivered/);
 });
+
+it('names no rule where none has decided', async () => {
+  const recipient = {
+    recipient: 'x@example.org',
+    rule: null,
+    reasons: [],
+    end: 'deleted',
+    why: '',
+    copies: [],
+  };
+  const verdict = { encryption: 'none', signature: 'none' };
+  const decision = { verdict, stages: [], recipients: [{ ...recipient, acts: [] }] };
+  const facts = { spoolId: 'a', atMs: 0, sender: null, sizeBytes: 1, session: null, gateways: [], looks: [] };
+  for (const [kind, sentence] of [
+    ['deleted', 'Discarded.'],
+    ['not-asked', 'Not encrypted: no rule requires it.'],
+    ['decrypt-request', 'Processed as a decryption request.'],
+  ]) {
+    const mail = { ...facts, decision, timeline: [], answers: [{ kind, rule: '' }] };
+    const { text } = await runWith(() => ({ mail, silent: [] }), 'trace', 'a');
+    assert.ok(text.split('\n').includes(`  ${sentence}`), text);
+    assert.doesNotMatch(text, /by rule|^stages/m);
+  }
+});

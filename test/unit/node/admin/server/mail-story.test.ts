@@ -132,6 +132,13 @@ describe("the reason for a recipient's protection", () => {
     copies: [{ queueId: 'q', deliverTo: otto, protection, attempts: [] }],
   });
 
+  it('is no rule for a decryption request, whether or not anything was decrypted', () => {
+    const request = { rule: null, reasonCodes: [reason('decrypt.requested', { owner: otto })] };
+    for (const over of [left('clear'), { end: 'deleted' as const }])
+      assert.deepEqual(answer({ ...request, ...over }), { kind: 'decrypt-request', rule: '' });
+    assert.equal(answer({ ...request, end: 'hold' }).kind, 'held');
+  });
+
   it("is a rule that did not require it, a missing key, or the sender's own encryption", () => {
     assert.deepEqual(answer(left('clear')), { kind: 'not-asked', rule: 'R' });
     const reasons = [
