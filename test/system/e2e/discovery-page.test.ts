@@ -37,6 +37,13 @@ describe('the domain key discovery page', () => {
     await oldKey.waitFor({ state: 'detached' });
   });
 
+  it("shows the result of looking up a partner's domain", async () => {
+    await page.reload();
+    await page.getByLabel("Partner's domain").fill('partner.example');
+    await page.getByRole('button', { name: 'Look up now' }).click();
+    await page.getByText('DNSSEC: no DNS record').waitFor();
+  });
+
   it('saves the domains to discover', async () => {
     await page.getByLabel('Only these domains').fill('partner.example');
     await confirm('Save');

@@ -167,6 +167,20 @@ describe('a CA that arrived with signed mail', () => {
     assert.match(await signed(unknown, 'of-unknown-3'), /^Valid signature of the sender/);
   });
 
+  it('is no longer offered once its root is trusted', async (t) => {
+    const rooted = opensslAuthority('Rooted');
+    t.after(() => rooted.remove());
+    rooted.issue('paul', paul);
+    await signed(rooted, 'of-rooted');
+    await seen('CN=Issuing, O=Rooted', 1);
+    const root = { fileName: 'r.pem', base64: rooted.root.toString('base64'), reason: 'test' };
+    const { entries } = await gateway.admin.change<ImportReport>('certificates.import', root);
+    await seen('CN=Issuing, O=Rooted', 1);
+    const trust = { id: entries[0]?.id, trust: 'trusted', reason: 'test' };
+    await gateway.admin.change('certificates.setTrust', trust);
+    assert.deepEqual(await undecided(), []);
+  });
+
   it('is not offered again once rejected, and vouches for nobody even under a trusted root', async () => {
     const other = opensslAuthority('Other');
     try {

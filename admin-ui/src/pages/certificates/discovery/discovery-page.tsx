@@ -104,7 +104,7 @@ function LookUpForm() {
   });
   return (
     <Stack gap="xs" px="md" pb="md">
-      <InlineForm onSubmit={() => lookUp.mutate()}>
+      <InlineForm onSubmit={form.onSubmit(() => lookUp.mutate())}>
         <TextInput label={t('discovery.lookUpDomain')} {...form.field('domain')} required />
         <SecondaryButton type="submit" loading={lookUp.isPending}>
           {t('discovery.lookUp')}

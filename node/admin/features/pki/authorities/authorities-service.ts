@@ -141,7 +141,12 @@ async function listUndecided({ queryGateways, models }: AuthoritiesDeps): Promis
     const known = models.certificates.get(sha256);
     const isTrusted = models.authorities.anchor(sha256)?.status === 'trusted';
     if (isTrusted || known?.trust === 'distrusted' || known?.status === 'revoked') return true;
-    return publicStanding(models, [readCertificate(fromBase64Url(der))]) !== null;
+    const certificate = readCertificate(fromBase64Url(der));
+    const facts = factsOfCertificate(certificate, null);
+    return (
+      isTrustedAuthority(models, { facts, status: 'known', trust: 'by-path', origin: 'signed-mail' }) ||
+      publicStanding(models, [certificate]) !== null
+    );
   };
   const seenBy = (await queryGateways({ ask: 'authorities' })).flatMap(({ sources }) => sources ?? []);
   const all = new Map<string, SeenAuthority>();
