@@ -152,17 +152,24 @@ export class Transaction {
     const hostname = address.slice(at + 1);
     if (!isGatewayName(settings, hostname) || recipients.isOurs(hostname) !== false) return address;
     if (address.slice(0, at).toLowerCase() !== 'postmaster') {
-      return this.#session.zone === 'inside' ? address : null;
+      return this.#session.zone === 'inside' || this.#isDecryptAddress(address) ? address : null;
     }
     const home = recipients.homeDomain(hostname);
     return settings.receive.postmaster ?? (home === null ? address : `postmaster@${home}`);
   }
 
+  #isDecryptAddress(address: string): boolean {
+    return addressKey(address) === addressKey(this.#context.settings.protect.decryptAddress ?? '');
+  }
+
   /** Rejecting a recipient now avoids a later bounce to a possibly forged sender. */
   async #rejectionOf(address: string, isAllKnown = false): Promise<Reply | null> {
-    const { recipients, verifier, settings } = this.#context;
-    if (addressKey(address) === addressKey(settings.protect.decryptAddress ?? ''))
-      return REPLIES.noSuchRecipient;
+    const { recipients, verifier } = this.#context;
+    if (this.#isDecryptAddress(address)) {
+      if (this.#cloud === null) return REPLIES.noSuchRecipient;
+      this.#isProvisional = true; // A cloud mail server's users send through the outside listener.
+      return null;
+    }
     const isOurs = recipients.isOurs(address.slice(address.lastIndexOf('@') + 1));
     if (isOurs === null) return REPLIES.localError;
     const classification = isOurs ? recipients.classify(address) : 'unknown';

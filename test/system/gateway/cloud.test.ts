@@ -9,10 +9,11 @@ import { after, before, describe, it } from 'node:test';
 import type { BounceAnswer } from '#node/admin/features/mail/cloud/cloud-tests.ts';
 import type { QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { CapturedMail } from '../../support/gateway/mail-catcher.ts';
+import { opensslPartner } from '../../support/gateway/openssl.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { SmtpTalk } from '../../support/node/mail/receive/smtp-talk.ts';
-import { type CloudStage, CONTOSO, cloudStage, FABRIKAM, STRANGER } from './cloud/cloud-stage.ts';
+import { type CloudStage, CONTOSO, cloudStage, DECRYPT, FABRIKAM, STRANGER } from './cloud/cloud-stage.ts';
 import { CLOUD_NAME, deliver, type ReturnedMail, type Tenant } from './cloud/exchange-online.ts';
 
 const SOON_MS = 30_000;
@@ -169,6 +170,29 @@ describe('the return route', () => {
     const mail = await returned('to alice');
     assert.deepEqual([mail.tenant, mail.recipients], [CONTOSO, [ALICE]]);
     assert.match(mail.text, new RegExp(`^X-Sealgate-Incoming: ${(await words('contoso')).incoming}\r\n`));
+  });
+
+  it('delivers what a user sent to the decrypt address, which is closed to everyone else', async (t) => {
+    const { admin } = stage.gateway;
+    const alice = opensslPartner(ALICE);
+    t.after(alice.remove);
+    const p12 = alice.run(['pkcs12', '-export', '-in', 'cert.pem', '-inkey', 'key.pem', '-passout', 'pass:']);
+    await admin.change('certificates.import', { fileName: 'a.p12', base64: p12.toString('base64'), ...WHY });
+    const entity = alice.run(['cms', '-encrypt', '-aes256', 'cert.pem'], '\r\nthe diagnosis\r\n');
+    const mail = `From: ${ALICE}\r\nSubject: old one\r\n${entity.toString().replace(/\r?\n/g, '\r\n')}`;
+    const request = { from: ALICE, to: [DECRYPT], mail };
+
+    await assert.rejects(fromTenant(STRANGER, '', request), /5\.7\.1/);
+    await fromTenant(CONTOSO, '', { ...request, authAs: 'Anonymous' });
+    await until(
+      async () => (await admin.query<object[]>('queue.held')).length === 1,
+      SOON_MS,
+      () => 'a request from outside is not quarantined',
+    );
+    await fromTenant(CONTOSO, '', request);
+    const result = await returned('old one');
+    assert.deepEqual([result.tenant, result.recipients], [CONTOSO, [ALICE]]);
+    assert.match(result.text, /the diagnosis/);
   });
 
   it('adds both tokens during a rotation', async () => {

@@ -286,6 +286,28 @@ describe('the decrypt address', () => {
     await assert.rejects(submit(gateway.outsidePort, { from: alice, to: [DECRYPT], mail: old.smime }), /550/);
   });
 
+  it('sends nothing to a subaddress that the mail server would relay to another domain', async () => {
+    await gateway.admin.change('certificates.chooseTagMark', {
+      domain: 'example.org',
+      mark: '+',
+      reason: 'test',
+    });
+    const seen = gateway.delivered.length;
+    await forward('alice+x%elsewhere.example@example.org', 0, attached(old.smime));
+    const held = () => gateway.admin.query<{ holdId: string }[]>('queue.held');
+    await until(
+      async () => gateway.delivered.length > seen || (await held()).length > 0,
+      WAIT_MS,
+      () => gateway.output(),
+    );
+    assert.deepEqual(
+      gateway.delivered.slice(seen).map(({ recipients }) => recipients),
+      [],
+    );
+    for (const { holdId } of await held())
+      await good(run('quarantine', 'delete', holdId, '--reason', 'test'));
+  });
+
   it('quarantines the request if the rules would quarantine the message', async () => {
     await publish([
       { name: 'Review', when: { direction: 'incoming' }, passes: [{ actions: [{ do: 'hold' }] }] },

@@ -14,17 +14,22 @@ import type { ReadModels } from '#projections/read-models.ts';
 import type { DecryptKeys, Requests } from '../pipeline/contracts/requests.ts';
 import { addressesOfOwner } from './recipient-facts.ts';
 
+/** Omits the address without its tag if that is someone else's: with the separator `-`, `anna-maria@` may not be Anna. */
+function namesOf({ reach, directory }: ReadModels, address: string): string[] {
+  const user = directory.personOf(address);
+  return reach.namesOf(address).filter((name) => user === null || directory.personOf(name) === user);
+}
+
 /** The user's current and former addresses. A former address stands only for itself, because a successor may read its mail. */
 export function addressesOfUser(models: ReadModels, address: string): string[] {
-  const { reach, directory, people } = models;
+  const { directory, people } = models;
   const organisation = people.organisationOf(address);
-  const all = reach
-    .namesOf(address)
-    .flatMap((name) =>
-      directory.addressesOfAccount(name).former.includes(entryKey(name))
-        ? [name]
-        : addressesOfOwner(models, name),
-    );
+  const all = namesOf(models, address).flatMap((name) => {
+    if (directory.addressesOfAccount(name).former.includes(entryKey(name))) return [name];
+    // An entry may list a colleague's primary address as an alias, but the colleague gets that mail.
+    const user = directory.personOf(name);
+    return addressesOfOwner(models, name).filter((item) => (directory.personOf(item) ?? user) === user);
+  });
   return [...new Set(all)].filter(
     (name) => domainOfKeys(name) === null && (people.organisationOf(name) ?? organisation) === organisation,
   );
@@ -51,10 +56,18 @@ export function keysOfAddresses(
 const countOf = (keys: DecryptKeys): number => keys.decryptCertificates.length + keys.decryptOpenPgp.length;
 
 /** When a directory gives an address to another account, the keys from before remain the previous owner's. */
-function withoutInherited({ ownKeys, directory }: ReadModels, keys: DecryptKeys): DecryptKeys {
+function withoutInherited(
+  { ownKeys, directory }: ReadModels,
+  addresses: readonly string[],
+  keys: DecryptKeys,
+): DecryptKeys {
+  const own = new Set(addresses.map(addressKey));
   const isOwn = ({ keyId }: { readonly keyId: string }): boolean => {
     const key = ownKeys.get(keyId);
-    return key?.facts.owner.kind !== 'person' || key.since >= directory.takenAtMs(key.facts.owner.address);
+    if (key?.facts.owner.kind !== 'person') return true;
+    const { address } = key.facts.owner;
+    // A key of any other address is here because an operator assigned it.
+    return !own.has(addressKey(address)) || key.since >= directory.takenAtMs(address);
   };
   return {
     decryptCertificates: keys.decryptCertificates.filter(isOwn),
@@ -68,7 +81,7 @@ export async function entitledKeys(
 ): Promise<Requests['entitledKeys'][1]> {
   const addresses = addressesOfUser(models, address);
   const keysWith = (withDomain: readonly string[]): DecryptKeys =>
-    withoutInherited(models, keysOfAddresses(models, addresses, withDomain));
+    withoutInherited(models, addresses, keysOfAddresses(models, addresses, withDomain));
   const personal = keysWith([]);
   if (countOf(keysWith(addresses)) === countOf(personal)) return { ...personal, isUnconfirmed: false };
   const { deliveries, isComplete } = await findDeliveries(ciphertext);
@@ -77,7 +90,7 @@ export async function entitledKeys(
       ({ recipient, atMs }) =>
         // Mail from before the address was reassigned belongs to its previous owner.
         atMs >= models.directory.takenAtMs(name) &&
-        models.reach.namesOf(recipient).some((item) => addressKey(item) === addressKey(name)),
+        namesOf(models, recipient).some((item) => addressKey(item) === addressKey(name)),
     ),
   );
   return { ...keysWith(proven), isUnconfirmed: proven.length === 0 && !isComplete };

@@ -29,6 +29,8 @@ export const STRANGER: Tenant = {
   gatewayName: 'gate.stranger.example',
 };
 
+export const DECRYPT = 'decrypt@gateway.example.org';
+
 const SOON_MS = 60_000;
 
 export interface CloudStage {
@@ -65,7 +67,10 @@ export async function cloudStage(): Promise<CloudStage> {
   writeFileSync(roots, world.root);
   process.env.NODE_EXTRA_CA_CERTS = roots; // For the gateway's processes, which use Node's trust store.
   const exchange = await exchangeOnline(world, [CONTOSO, FABRIKAM, STRANGER]);
-  const gateway = await runGateway({ send: { retryAfterMs: [500], mtaSts: false } });
+  const gateway = await runGateway({
+    send: { retryAfterMs: [500], mtaSts: false },
+    protect: { decryptAddress: DECRYPT },
+  });
   for (const domain of ['contoso.example', 'fabrikam.example', 'school.example'])
     await addOurDomain(gateway, domain);
   const back = { host: 'localhost', relayHost: 'localhost', port: exchange.port };

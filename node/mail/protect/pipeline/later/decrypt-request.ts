@@ -5,7 +5,7 @@
  * the results and the reply. A forger learns nothing, not even whether decryption succeeded.
  */
 
-import { addressKey } from '#domain/formats/address/address.ts';
+import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
 import { firstValue, type Header } from '#domain/formats/mime/header.ts';
 import { cleanLine } from '#domain/formats/mime/subject.ts';
 import { isRewrittenSender } from '#domain/mail/author.ts';
@@ -121,8 +121,11 @@ async function identifyOwner(
       (addresses) => callMain('people', { addresses }),
     );
   const [resentFrom = null] = addressesIn(parsed.entity.header, ['resent-from']);
-  for (const owner of session.zone === 'inside' ? [envelope.sender, resentFrom] : []) {
+  const isInternal = session.zone === 'inside' && session.cloud?.by !== 'stranger';
+  for (const owner of isInternal ? [envelope.sender, resentFrom] : []) {
     if (owner === null || isRewrittenSender(owner) || domainOfKeys(owner) !== null) continue;
+    // An envelope sender may contain a route: a mail server relays `user+x%elsewhere@domain` to another domain.
+    if (!parseMailbox(owner).ok) continue;
     if (envelope.recipients.some(({ address }) => addressKey(address) === addressKey(owner))) continue;
     const request = await classifyAs(owner);
     if (request.facts.sender?.isOurs) return { request, owner };

@@ -1,10 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { encodeEvent } from '#domain/kernel/decider.ts';
+import { idKey } from '#domain/users/aliases.ts';
+import { packed } from '#domain/users/list-entry.ts';
+import { peopleListDecider } from '#domain/users/people-list.ts';
 import { entitledKeys } from '#node/mail/protect/requests/entitled-keys.ts';
 import type { Deliveries } from '#node/storage/trace/deliveries.ts';
+import { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 const [anna, maidenName, carol] = ['anna@example.org', 'anna.old@example.org', 'carol@example.org'];
+const [annaMaria, renamed] = ['anna-maria@example.org', 'carol.first@example.org'];
+const [dora, eve] = ['dora@example.org', 'eve@example.org'];
 const DOMAIN = 'domain-confidentiality-authority@example.org';
 const CAROL_JOINED_MS = 100;
 
@@ -13,6 +20,7 @@ const KEYS = Object.entries({
   maiden: [maidenName, 1],
   predecessor: [carol, 1],
   carol: [carol, 200],
+  dora: [dora, 200],
   domain: [DOMAIN, 1],
 } as const).map(([keyId, [address, since]]) => ({
   status: 'retired',
@@ -20,24 +28,44 @@ const KEYS = Object.entries({
   facts: { keyId, technology: 'openpgp', publicKey: '', owner: { kind: 'person', address } },
 }));
 
-/** Anna has changed her name, and Carol has the address of someone who left. */
+const directory = new DirectoryProjection();
+
+/** Applies what a connected directory lists: the addresses of each account, the primary one first. */
+function synchronise(at: number, accounts: Record<string, string[]>, gone: string[] = []): void {
+  const set = Object.entries(accounts).map(([id, [name = '', ...aliases]]) => ({
+    name,
+    also: [...aliases, idKey(id)],
+    attributes: {},
+    groups: [],
+  }));
+  const change = { list: 'staff', kind: 'people', directory: 'ldap', gone, size: set.length, at } as const;
+  const event = encodeEvent(peopleListDecider, {
+    type: 'PeopleListImported',
+    ...change,
+    ...packed(set, Infinity)[0]!,
+  });
+  const meta = { position: BigInt(at), version: at, atMs: at, actor: 'cli', reason: '' };
+  directory.apply({ ...event, ...meta, stream: 'people-list/staff' });
+}
+synchronise(1, { anna: [maidenName], first: [carol], maria: [annaMaria], dora: [dora], eve: [eve] });
+synchronise(CAROL_JOINED_MS, { anna: [anna], first: [renamed], second: [carol], eve: [eve, dora] }, [
+  maidenName,
+]);
+
+/** Anna has changed her name, and Carol has the address of a colleague who was renamed and had her old key assigned. */
 const models = {
   ownKeys: {
     get: (keyId: string) => KEYS.find(({ facts }) => facts.keyId === keyId),
+    ofFingerprint: (fingerprint: string) => KEYS.find(({ facts }) => facts.keyId === fingerprint),
     ofAddress: (address: string) => KEYS.filter(({ facts }) => facts.owner.address === address),
   },
   certificates: { withAddress: () => [] },
   reach: {
-    keysFor: () => [],
-    namesOf: (address: string) => [...new Set([address, address.replace(/\+\w+/, '')])],
+    keysFor: (address: string) => (address === renamed ? [{ key: 'openpgp/predecessor' }] : []),
+    namesOf: (address: string) => [...new Set([address, address.replace(/[+-]\w+/, '')])],
   },
   people: { organisationOf: () => 'first', person: () => null },
-  directory: {
-    addressesOf: (address: string) => [address],
-    addressesOfAccount: (address: string) =>
-      address.startsWith('anna') ? { present: [anna], former: [maidenName] } : { present: [], former: [] },
-    takenAtMs: (address: string) => (address === carol ? CAROL_JOINED_MS : 0),
-  },
+  directory,
 } as unknown as ReadModels;
 
 async function keysOf(
@@ -69,6 +97,21 @@ describe('the keys for an old message', () => {
       assert.equal(await keysOf(anna, [{ recipient, atMs: 1 }]), 'anna domain maiden');
     assert.equal(await keysOf(anna, [{ recipient: carol, atMs: 1 }]), 'anna maiden');
     assert.equal(await keysOf(anna, [], false), 'anna maiden ?');
+  });
+
+  it('include an assigned key, even if someone else has its address now', async () => {
+    assert.equal(await keysOf(renamed), 'predecessor');
+  });
+
+  it("keep two users apart if one's address looks like a subaddress of the other's", async () => {
+    assert.equal(await keysOf('anna-lab@example.org'), 'anna maiden');
+    assert.equal(await keysOf(annaMaria, [{ recipient: anna, atMs: 1 }]), '');
+    assert.equal(await keysOf(anna, [{ recipient: annaMaria, atMs: 1 }]), 'anna maiden');
+  });
+
+  it("exclude those of an alias that is another user's primary address", async () => {
+    assert.equal(await keysOf(eve, [{ recipient: dora, atMs: 200 }]), '');
+    assert.equal(await keysOf(dora), 'dora');
   });
 
   it("are none for the domain key's own address", async () => {
