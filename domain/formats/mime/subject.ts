@@ -34,6 +34,8 @@ export function wordsInBraces(subject: string): string[] {
 
 /** Text in square brackets, which may be a list of words or carry a value. */
 const BRACKETED = /[[［]([^[\]［］]{1,200})[\]］]/gu;
+/** An opening square bracket whose text ends at another, or never. A password can contain one: `[pw:ab[c]`. */
+const UNCLOSED = /[[［]([^[\]［］]{1,200})(?=[[［]|$)/gu;
 /** A word such as `#secure` or `#secure#`. */
 const HASHED = /#(\p{L}[\p{L}\p{M}\p{N}_]*)(?:#(?!\p{L}))?/gu;
 /** A word of which one brace is missing or mistyped, as in `{secure` and `[secure}`. */
@@ -42,6 +44,11 @@ const HALF_BRACED = /\{ ?(\p{L}{1,60})|(?<!\p{L})(\p{L}{1,60}) ?\}/gu;
 const bracketedWord = (text: string): string => `[${commandWord(text)}]`;
 /** `pw:secret` is the word `[pw:]`. */
 const itemWord = (item: string): string => bracketedWord(item.replace(/(?<!\s)\s*:.*/su, ':'));
+const valueWords = (text: string): string[] =>
+  text
+    .split(',')
+    .filter((item) => item.includes(':'))
+    .map(itemWord);
 const hashedWord = (text: string): string => `#${commandWord(text)}`;
 
 /**
@@ -55,6 +62,7 @@ export function markedWords(subject: string): string[] {
     ...[...subject.matchAll(BRACKETED)].flatMap(([, text = '']) => [
       ...new Set([bracketedWord(text), ...text.split(',').map(itemWord)]),
     ]),
+    ...[...subject.matchAll(UNCLOSED)].flatMap(([, text = '']) => valueWords(text)),
     ...[...subject.matchAll(HASHED)].map(([, text = '']) => hashedWord(text)),
     ...[...halves].map(([, opened, closed = '']) => `{${commandWord(opened ?? closed)}`),
   ];
@@ -89,11 +97,20 @@ export function withoutCommands(subject: string, commands: ReadonlySet<string>):
 const DEPTH_MAX = 10; // Deeper nesting can only be an attempt to smuggle a command through.
 
 function removeCommandsOnce(subject: string, commands: ReadonlySet<string>): string {
-  const rest = subject
+  const rest = withoutUnclosedValue(subject, commands)
     .replace(COMMAND, (whole, word: string) => (isCommand(commandWord(word), commands) ? '' : whole))
     .replace(BRACKETED, (whole, text: string) => withoutItems(whole, text, commands))
     .replace(HASHED, (whole, word: string) => (commands.has(hashedWord(word)) ? '' : whole));
   return rest === subject ? subject : rest.replace(/ {2,}/g, ' ').trim();
+}
+
+/** The value ends at the next closing bracket, or with the subject. */
+function withoutUnclosedValue(subject: string, commands: ReadonlySet<string>): string {
+  const found = [...subject.matchAll(UNCLOSED)].find(([, text = '']) =>
+    valueWords(text).some((word) => commands.has(word)),
+  );
+  if (!found) return subject;
+  return subject.slice(0, found.index) + subject.slice(found.index).replace(/^[^\]］]*[\]］]?/u, '');
 }
 
 /** A value, which may be a password, can contain commas, so nothing after it is kept. */

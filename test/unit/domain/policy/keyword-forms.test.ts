@@ -25,6 +25,9 @@ it('finds and removes keywords after #, in lists and with values', () => {
     ['#secured #encrypt #42', '', '#secured #encrypt #42'],
     ['[urgent, PDF] Results', 'list', '[urgent] Results'],
     ['[PDF, PW : a,b:c ] Results', 'list,value', 'Results'],
+    ['[PW:ab[c] Results', 'value', 'Results'],
+    ['Results [pw:secret', 'value', 'Results'],
+    ['[Ticket: 4 [pdf]] Results', 'list', '[Ticket: 4 ] Results'],
     ['[Ticket: 4, pdfs] Results', '', '[Ticket: 4, pdfs] Results'],
   ] as const)
     assert.deepEqual([given(subject), withoutCommands(subject, WORDS)], [commands, rest], subject);
