@@ -14,6 +14,8 @@ export type MboxQuoting = 'mboxrd' | 'mboxo';
 const LF = 0x0a;
 /** A longer line is passed on in pieces, so that a file without line breaks is not held in memory. */
 const LINE_BYTES_MAX = 64 * 1024;
+/** Lines are joined in groups, because an object for each short line needs fifty times the size of the message. */
+const GROUP_LINES = 1000;
 const QUOTED = { mboxrd: /^>+From /, mboxo: /^>From / };
 
 /**
@@ -39,10 +41,13 @@ export function* mboxMessages(
 ): Generator<Buffer | null> {
   /** Null until the first line that is not empty. */
   let lines: Buffer[] | null = null;
+  let groups: Buffer[] = [];
   let sizeBytes = 0;
   let previous: Buffer | null = null;
   const message = (all: Buffer[]): Buffer | null =>
-    sizeBytes > bytesMax ? null : Buffer.concat(isEmpty(all.at(-1) ?? null) ? all.slice(0, -1) : all);
+    sizeBytes > bytesMax
+      ? null
+      : Buffer.concat([...groups, ...(isEmpty(all.at(-1) ?? null) ? all.slice(0, -1) : all)]);
   for (const [line, next] of withNext(linesIn(chunks))) {
     const start =
       previous?.at(-1) === LF && (line[0] === 0x46 || line[0] === 0x3e) ? line.toString('latin1') : '';
@@ -54,8 +59,9 @@ export function* mboxMessages(
       if (text !== '') lines = text.startsWith('From ') ? [] : [line];
     } else if (start.startsWith('From ') && isSeparator(previous, start, next)) {
       yield message(lines);
-      [lines, sizeBytes] = [[], 0];
+      [lines, groups, sizeBytes] = [[], [], 0];
     } else {
+      if (lines.length === GROUP_LINES) groups.push(Buffer.concat(lines.splice(0)));
       sizeBytes += line.length;
       if (sizeBytes <= bytesMax) lines.push(QUOTED[quoting].test(start) ? line.subarray(1) : line);
     }

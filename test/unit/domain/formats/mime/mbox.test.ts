@@ -14,6 +14,23 @@ function read(file: string, { quoting = 'mboxrd' as MboxQuoting, chunkBytes = 7,
 }
 
 describe('an mbox file', () => {
+  it('keeps every line of a long message, and needs no object for each', () => {
+    for (const count of [997, 998, 999, 2500]) {
+      const message = `Subject: x\n\n${'a\n'.repeat(count)}`;
+      assert.deepEqual(read(`${FROM}\n${message}\n`.repeat(2), { chunkBytes: 999 }), [message, message]);
+    }
+    const chunk = Buffer.from('\n'.repeat(100_000));
+    const before = process.memoryUsage().heapUsed;
+    let grownBytes = 0;
+    function* chunks(): Generator<Buffer> {
+      yield Buffer.from(`${FROM}\nSubject: x\n`);
+      for (let i = 0; i < 30; i++) yield chunk;
+      grownBytes = process.memoryUsage().heapUsed - before;
+    }
+    assert.equal([...mboxMessages(chunks(), 'mboxrd', Infinity)][0]?.length, 3_000_010);
+    assert.ok(grownBytes < 150_000_000, `${grownBytes} bytes`);
+  });
+
   it('gives back what was written as mboxrd, whatever the line endings and chunks', () => {
     const line = fc.oneof(
       fc.constantFrom('', FROM, `>${FROM}`, '>>From x', 'From', 'To: x', '\xff\0'),
