@@ -171,6 +171,10 @@ it("lists the old domain keys among those that open a user's mail", async () => 
     keys.map(({ reach }) => reach),
     ['domain', 'domain'],
   );
+  const command = [PROGRAM, 'domains', 'keys', '--config', gateway.settingsFile];
+  const { stdout } = await promisify(execFile)(process.execPath, command);
+  for (const technology of ['smime', 'openpgp'])
+    assert.match(stdout, new RegExp(`^example.org +${technology}/.* decryption only$`, 'm'));
 });
 
 it('accepts signatures under an imported root and by a self-signed partner', async () => {

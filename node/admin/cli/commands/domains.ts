@@ -72,17 +72,20 @@ export const commands: Commands = {
     supportsAt: true,
     async run({ api, print }) {
       const result = await api.domainKeys.list.query();
-      const owners = [
-        ...result.domains,
-        ...(result.company ? [{ domain: '(company)', keys: [result.company] }] : []),
+      const rows = [
+        ...result.domains.flatMap(({ domain, keys, assigned = [] }) => [
+          ...keys.map((key) => ({ ...key, domain, use: 'current' })),
+          ...assigned.map((key) => ({ ...key, domain, use: 'decryption only' })),
+        ]),
+        ...(result.company ? [{ ...result.company, domain: '(company)', use: 'current' }] : []),
       ];
-      const rows = owners.flatMap(({ domain, keys }) => keys.map((key) => ({ ...key, domain })));
       print(
         result,
         table(rows, {
           domain: (r) => r.domain,
           id: (r) => r.id,
           expires: (r) => (r.endsAtMs === null ? 'never' : formatTime(r.endsAtMs)),
+          use: (r) => r.use,
         }),
       );
     },

@@ -17,6 +17,26 @@ export function textOf(bytes: Uint8Array): string {
   throw new AdminRefusal('malformed', `line ${read.line}: ${read.reason}`);
 }
 
+export interface FileText {
+  readonly text: string;
+  readonly encoding: string;
+  /** Whether the encoding was guessed, so that some characters may be wrong. */
+  readonly isAssumed: boolean;
+}
+
+/** Like `textOf`, but reads an "ANSI" file as Windows-1252, in which Excel saves "CSV" in Western Europe. */
+export function spreadsheetText(bytes: Uint8Array): FileText {
+  const read = decodeText(bytes);
+  if (read.kind === 'text') return { text: read.text, encoding: read.encoding, isAssumed: false };
+  if (bytes.includes(0) || isPartlyUtf8(bytes))
+    throw new AdminRefusal('malformed', `line ${read.line}: ${read.reason}`);
+  return { text: new TextDecoder('windows-1252').decode(bytes), encoding: 'windows-1252', isAssumed: true };
+}
+
+/** Detects concatenated files with different encodings, where either choice would corrupt some names. */
+const isPartlyUtf8 = (bytes: Uint8Array): boolean =>
+  /[\u0080-\ufffc\u{10000}-\u{10ffff}]/u.test(new TextDecoder('utf-8').decode(bytes));
+
 export const readTable = (bytes: Uint8Array): string[][] =>
   rowsOf(textOf(bytes)).map(({ cells }) => [...cells]);
 

@@ -39,11 +39,15 @@ export function DomainKeysCard() {
     <Surface title={t('domainKeys.title')}>
       <BodyText mb="md">{t('domainKeys.text')}</BodyText>
       <Stack gap="md">
-        {domains.map(({ domain, keys }) => (
+        {domains.map(({ domain, keys, assigned }) => (
           <div key={domain}>
             <RowTitle>{domain}</RowTitle>
-            {keys.length === 0 && <Hint>{t('domainKeys.none')}</Hint>}
+            {keys.length === 0 && !assigned && <Hint>{t('domainKeys.none')}</Hint>}
             {keys.map((one) => (
+              <KeyItem key={one.id} shared={one} owner={domain} />
+            ))}
+            {assigned && <Hint>{t('domainKeys.assigned')}</Hint>}
+            {assigned?.map((one) => (
               <KeyItem key={one.id} shared={one} owner={domain} />
             ))}
             {canEdit && (

@@ -1,11 +1,15 @@
 /** Domain keys, which are recorded like the keys of a user with the RFC 3183 name. */
+import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { personDecider, personStream } from '#domain/users/person.ts';
 import { createKeys, renewOwnKey } from '#node/admin/features/pki/certificates/create-keys.ts';
+import { fingerprintIn } from '#node/admin/features/pki/certificates/known-certificates.ts';
+import { openPgpKeys } from '#node/admin/features/pki/certificates/lazy-openpgp.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
+import { keysOfAssigned } from '#node/pki/ca/certified-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 export interface SharedKey {
@@ -19,8 +23,13 @@ export interface SharedKey {
 export interface SharedKeys {
   /** The OpenPGP key that certifies users' keys; null if none has been needed yet. */
   readonly company: SharedKey | null;
-  /** The current keys of each domain. Earlier ones are used only for decryption. */
-  readonly domains: readonly { readonly domain: string; readonly keys: readonly SharedKey[] }[];
+  readonly domains: readonly {
+    readonly domain: string;
+    /** The current keys. Earlier ones are used only for decryption. */
+    readonly keys: readonly SharedKey[];
+    /** Other keys that are assigned to the domain, such as a previous gateway's. They only decrypt. Omitted if there are none. */
+    readonly assigned?: readonly SharedKey[];
+  }[];
 }
 
 export type DomainKeysService = ReturnType<typeof domainKeysService>;
@@ -30,10 +39,13 @@ export function domainKeysService(deps: ServiceDeps & { readonly authority: Cert
   return {
     async list(): Promise<SharedKeys> {
       const company = models.ownKeys.companyKey();
-      const domains = [...models.people.domains()].map(({ domain }) => ({
-        domain,
-        keys: keysOf(models, domain),
-      }));
+      const domains: SharedKeys['domains'][number][] = [];
+      for (const { domain } of [...models.people.domains()]) {
+        const keys = keysOf(models, domain);
+        const all = await assignedKeysOf(deps, domain);
+        const assigned = all.filter(({ id }) => !keys.some((key) => key.id === id));
+        domains.push({ domain, keys, ...(assigned.length > 0 && { assigned }) });
+      }
       return {
         company: company && openPgp(company.facts.fingerprint ?? '', null),
         domains: domains.sort((a, b) => (a.domain < b.domain ? -1 : 1)),
@@ -79,4 +91,21 @@ function keysOf({ people, certificates }: ReadModels, domain: string): SharedKey
     return known ? [{ id: `smime/${id}`, technology: 'smime', endsAtMs: known.facts.notAfter }] : [];
   });
   return own?.openPgp ? [...smime, openPgp(own.openPgp.fingerprint, own.openPgp.notAfter)] : smime;
+}
+
+/** Only those whose private key the gateway has. */
+async function assignedKeysOf({ models, nowMs }: ServiceDeps, domain: string): Promise<SharedKey[]> {
+  const keys: SharedKey[] = [];
+  for (const { key: id } of models.reach.of(domain).keys) {
+    const fingerprint = fingerprintIn(id);
+    const [smime] = keysOfAssigned(models, fingerprint, domain);
+    const own = id.startsWith('openpgp/') ? models.ownKeys.ofFingerprint(fingerprint) : null;
+    if (smime) keys.push({ id, technology: 'smime', endsAtMs: smime.certificate.facts.notAfter });
+    else if (own) {
+      const { describeKey } = await openPgpKeys();
+      const { expiresAtMs } = await describeKey(fromBase64Url(own.facts.publicKey), nowMs());
+      keys.push(openPgp(fingerprint, expiresAtMs));
+    }
+  }
+  return keys;
 }

@@ -1,7 +1,7 @@
 /** Tables that accompany a bulk import, and give a password or a domain for each file in it. */
 import { canonicalDomain } from '#domain/formats/address/address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { readTable, rowsOf, textOf } from '#node/admin/server/api/read-table.ts';
+import { rowsOf, spreadsheetText } from '#node/admin/server/api/read-table.ts';
 
 export const PASSWORD_TITLE = /^(?:pdf[ _-]?)?(?:password|passphrase|passwor[dt]|kennwort|wachtwoord|pin)$/i;
 const DOMAIN_TITLE = /^(?:domains?|domäne|domein)$/i;
@@ -20,7 +20,7 @@ function namesOf(file: string): [string, string] {
  * says otherwise. Each password is returned both as written and trimmed, since some tables pad it.
  */
 export function passwordTable(bytes: Uint8Array): (file: string) => string[] {
-  const rows = bytes.length === 0 ? [] : readTable(bytes);
+  const rows = rowsOf(spreadsheetText(bytes).text).map(({ cells }) => cells);
   const isSwapped = PASSWORD_TITLE.test(rows[0]?.[0]?.trim() ?? '');
   const byName = new Map<string, string>();
   for (const row of rows) {
@@ -39,7 +39,9 @@ type DomainTable = ReadonlyMap<string, readonly string[]>;
 
 /** The file is the first column unless the heading says otherwise. A file may have several rows, or several domains in one. */
 export function domainTable(bytes: Uint8Array): DomainTable {
-  const rows = rowsOf(textOf(bytes)).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
+  const rows = rowsOf(spreadsheetText(bytes).text).filter(({ cells }) =>
+    cells.some((cell) => cell.trim() !== ''),
+  );
   const titled = rows[0]?.cells.findIndex((cell) => DOMAIN_TITLE.test(cell.trim())) ?? -1;
   const byName = new Map<string, string[]>();
   for (const { line, cells } of rows.slice(titled < 0 ? 0 : 1)) {

@@ -13,6 +13,8 @@ type Result = Pick<JobEntry, 'outcome' | 'note'>;
 
 const refused = (note: string): Result => ({ outcome: 'refused', note });
 const KEPT = 'The recipient already has a password, which is kept. To replace it, reset it and import again.';
+const ASSUMED =
+  'The password was read as Windows-1252 (Western European). If the file has another code page, save it as "CSV UTF-8".';
 
 /** Returns the function that imports one row. */
 export function pdfPasswordImporter(deps: ServiceDeps, fileName: string, by: Actor, isPreview: boolean) {
@@ -39,7 +41,7 @@ export function pdfPasswordImporter(deps: ServiceDeps, fileName: string, by: Act
       : '';
   }
 
-  function noteOn({ sender, recipient, password }: PasswordRow, pair: PairName): string {
+  function noteOn({ sender, recipient, password, isAssumed }: PasswordRow, pair: PairName): string {
     const { chosenCharactersMin: charactersMin, encryption, passwordPer } = pdf.policy;
     const isWeak = validateChosenPassword(password, { charactersMin, encryption }, [recipient]) !== null;
     const others = (sender === '' && passwordPer === 'pair' ? (pairsByRecipient.get(recipient) ?? []) : [])
@@ -48,6 +50,7 @@ export function pdfPasswordImporter(deps: ServiceDeps, fileName: string, by: Act
         (item) => people.domainOf(item) && anySenderOf(people.organisationOf(item) ?? '') === pair.sender,
       );
     const notes = [
+      isAssumed && ASSUMED,
       isWeak && 'The password is weaker than the PDF policy allows for new ones.',
       others.length > 0 && `These senders keep their own password for this recipient: ${others.join(', ')}.`,
     ];

@@ -1,7 +1,7 @@
 /** Reads a table of PDF passwords. No error repeats a cell, since any cell may hold a password. */
 import { addressKey, parseMailbox } from '#domain/formats/address/address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { rowsOf, type TableRow, textOf } from '#node/admin/server/api/read-table.ts';
+import { rowsOf, spreadsheetText, type TableRow } from '#node/admin/server/api/read-table.ts';
 import { PASSWORD_TITLE } from './file-table.ts';
 
 export interface PasswordRow {
@@ -13,6 +13,8 @@ export interface PasswordRow {
   /** Empty for the first organisation. */
   readonly organisation: string;
   readonly password: string;
+  /** The password has characters that depend on the file's code page, which was guessed. */
+  readonly isAssumed: boolean;
   /** Why the row cannot be used; otherwise empty. */
   readonly problem: string;
 }
@@ -34,7 +36,8 @@ const TABLE_BYTES_MAX = 10 * 1024 * 1024; // 200,000 recipients.
 export function pdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
   if (bytes.length > TABLE_BYTES_MAX)
     throw new AdminRefusal('malformed', 'The table is larger than 10 MB: import it in several parts.');
-  const all = rowsOf(textOf(bytes)).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
+  const { text, isAssumed } = spreadsheetText(bytes);
+  const all = rowsOf(text).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
   const start = all.findIndex((row) => columnsOf(row) !== null);
   const heading = all[start];
   // A title may precede the heading, but no data.
@@ -49,7 +52,10 @@ export function pdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
     sender: -1,
     organisation: -1,
   };
-  const rows = all.slice(start + 1).map((row) => readRow(row, columns, heading?.cells.length ?? 2));
+  const rows = all
+    .slice(start + 1)
+    .map((row) => readRow(row, columns, heading?.cells.length ?? 2))
+    .map((row) => ({ ...row, isAssumed: isAssumed && /[^ -~]/.test(row.password) }));
   if (rows.length === 0) throw new AdminRefusal('malformed', 'The table contains no passwords.');
   const pairOf = (row: PasswordRow): string => `${row.sender || row.organisation} ${row.recipient}`;
   const byPair = Map.groupBy(rows, pairOf);
@@ -76,7 +82,7 @@ function addressIn(cell: string): string {
   return parsed.ok ? addressKey(parsed.address.text) : '';
 }
 
-function readRow({ line, cells }: TableRow, columns: Columns, width: number): PasswordRow {
+function readRow({ line, cells }: TableRow, columns: Columns, width: number): Omit<PasswordRow, 'isAssumed'> {
   const cell = (name: keyof Columns): string => cells[columns[name]] ?? '';
   const row = {
     line,

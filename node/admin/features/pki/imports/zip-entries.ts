@@ -42,6 +42,9 @@ export function filesInZip(zip: Uint8Array, passwordsOf: PasswordsOf = () => [])
   return filesOf(zip, '', 1, { files: 0, bytes: 0 }, passwordsOf);
 }
 
+const STRONG_ENCRYPTION =
+  "it uses PKWARE's strong encryption, which is not supported: extract it with PKZIP or 7-Zip, and import the folder";
+
 const isSpent = ({ files, bytes }: Budget): boolean => files > FILES_MAX || bytes > ALL_BYTES_MAX;
 
 async function* filesOf(
@@ -74,7 +77,9 @@ async function* filesOf(
       if (isSpent(budget)) return;
     }
   } catch (error) {
-    yield refused(folder === '' ? 'ZIP' : folder.slice(0, -1), `damaged: ${(error as Error).message}`);
+    const { message } = error as Error;
+    const problem = /^strong encryption/.test(message) ? STRONG_ENCRYPTION : `damaged: ${message}`;
+    yield refused(folder === '' ? 'ZIP' : folder.slice(0, -1), problem);
   }
 }
 

@@ -1,14 +1,13 @@
 /** Parses a file exported from a spreadsheet, directory or script into the entries of a user or group list. */
 
 import { gunzipSync } from 'node:zlib';
-import { decodeText } from '#domain/kernel/text/decode-text.ts';
 import { isGroupAddress } from '#domain/users/aliases.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
 import { withAncestorGroups } from '#domain/users/nested-groups.ts';
 import type { ListKind } from '#domain/users/people-list.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { rowsOf, type TableRow } from '#node/admin/server/api/read-table.ts';
+import { type FileText, rowsOf, spreadsheetText, type TableRow } from '#node/admin/server/api/read-table.ts';
 import { normaliseHeader } from './column-headers.ts';
 import { type KnownNames, UNKNOWN_MEMBER } from './known-names.ts';
 import { isLdif, ldifRows } from './ldif-rows.ts';
@@ -28,27 +27,12 @@ type Encoding = (typeof ENCODINGS)[number];
 
 const FILE_BYTES_MAX = 100 * 1024 * 1024; // 100,000 users with twenty groups each.
 
-interface FileText {
-  readonly text: string;
-  readonly encoding: string;
-  /** Whether the encoding was guessed, so that some characters may be wrong. */
-  readonly isAssumed: boolean;
-}
-
 /** Decodes an uploaded list, optionally gzipped, in its detected encoding or the one that the operator names. */
 function fileText(input: Uint8Array, chosen: Encoding | null): FileText {
   const bytes = decompress(input);
   if (chosen) return { text: new TextDecoder(chosen).decode(bytes), encoding: chosen, isAssumed: false };
-  const read = decodeText(bytes);
-  if (read.kind === 'text') return { text: read.text, encoding: read.encoding, isAssumed: false };
-  if (bytes.includes(0) || isPartlyUtf8(bytes))
-    throw new AdminRefusal('malformed', `line ${read.line}: ${read.reason}`);
-  return { text: new TextDecoder(ENCODINGS[0]).decode(bytes), encoding: ENCODINGS[0], isAssumed: true };
+  return spreadsheetText(bytes);
 }
-
-/** Detects concatenated files with different encodings, where either choice would corrupt some names. */
-const isPartlyUtf8 = (bytes: Uint8Array): boolean =>
-  /[\u0080-\ufffc\u{10000}-\u{10ffff}]/u.test(new TextDecoder('utf-8').decode(bytes));
 
 /** The UI and the command line compress uploads, which makes a user list twenty times smaller. */
 function decompress(input: Uint8Array): Uint8Array {

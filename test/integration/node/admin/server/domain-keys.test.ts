@@ -91,7 +91,11 @@ describe('the keys of a mail domain', () => {
       return [ofDomain.length, keys.openPgp.filter(({ owner }) => owner === domain).length];
     };
     assert.deepEqual(await sent(), [1, 1]);
+    const current = await inUse();
+    const assigned = async () => (await port.list()).domains[0]?.assigned?.map(({ id }) => id);
+    assert.equal(await assigned(), undefined);
     await port.retire({ domain }, stage.by('cli'));
+    assert.deepEqual(await assigned(), current);
     assert.deepEqual(await sent(), [0, 0]);
     assert.deepEqual(await inUse(), []);
     for (const method of ['smime', 'openpgp'] as const) {

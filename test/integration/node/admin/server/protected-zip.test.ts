@@ -62,6 +62,12 @@ it('names an unsupported compression method', async () => {
   assert.match(file?.problem ?? '', /compression method is not supported/);
 });
 
+it("names PKWARE's strong encryption", async () => {
+  const zip = made('zip -P secret', 'text.pem');
+  zip[zip.lastIndexOf('PK\x01\x02', undefined, 'latin1') + 8]! |= 0x40; // APPNOTE 4.4.4, bit 6.
+  assert.match((await read(zip, 'secret'))[0]?.problem ?? '', /^it uses PKWARE's strong encryption/);
+});
+
 it('rejects an encrypted ZIP bomb, even if it understates its size', async () => {
   writeFileSync(join(folder, 'bomb'), Buffer.alloc(11 * 1024 * 1024));
   const zip = made('zip -P secret', 'bomb');

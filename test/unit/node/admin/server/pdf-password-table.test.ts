@@ -1,7 +1,7 @@
 /** Tables of PDF passwords and of domains, as spreadsheets save them. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { domainTable, matchDomains } from '#node/admin/features/pki/imports/file-table.ts';
+import { domainTable, matchDomains, passwordTable } from '#node/admin/features/pki/imports/file-table.ts';
 import { pdfPasswordTable } from '#node/admin/features/pki/imports/pdf-password-table.ts';
 import { seededRandom } from '../../../../support/fault/seeded-random.ts';
 
@@ -13,6 +13,21 @@ it('finds the columns by their headings, below a title, or by position', () => {
     'pat@p.example 007,x',
   ]);
   assert.deepEqual(read('Pat <pat@p.example>\tsecret\n'), ['pat@p.example secret']);
+});
+
+it('reads tables that Excel saved as Windows-1252, and marks the passwords that depend on it', () => {
+  const ansi = (text: string): Buffer => Buffer.from(text, 'latin1');
+  const text = 'Empfänger;Kennwort\r\na@p.example;Grüße\x80\r\nb@p.example;secret\r\n';
+  assert.deepEqual(
+    pdfPasswordTable(ansi(text)).map(({ password, isAssumed }) => [password, isAssumed]),
+    [
+      ['Grüße€', true],
+      ['secret', false],
+    ],
+  );
+  assert.deepEqual(passwordTable(ansi('müller.p12;Grüße'))('Müller.p12'), ['Grüße']);
+  assert.deepEqual([...domainTable(ansi('Datei;Domäne\r\nä.cer;a.example'))], [['ä.cer', ['a.example']]]);
+  assert.throws(() => pdfPasswordTable(Buffer.concat([Buffer.from('ü'), ansi(text)])), /not UTF-8/);
 });
 
 it('rejects a table whose password column is uncertain', () => {
