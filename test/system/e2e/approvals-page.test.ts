@@ -96,6 +96,14 @@ describe('the approvals page', () => {
     ]);
   });
 
+  it('does not link the messages of an e-discovery request to the quarantine', async () => {
+    const about = { custodians: 'anna@example.org', mails: '4711' };
+    Object.assign(web.state.approvals.rows[0] ?? {}, { act: 'decrypt-archive', about });
+    await page.goto(`${web.url}/approvals`);
+    await page.getByText('Messages: 4711').waitFor();
+    assert.equal(await page.getByRole('link', { name: '4711' }).count(), 0);
+  });
+
   it('causes no browser errors', () => {
     assert.deepEqual(stage.complaints, []);
   });

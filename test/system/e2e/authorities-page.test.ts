@@ -154,6 +154,9 @@ describe('the internal CA page', () => {
     await page.getByText('https://www.digicert.com').waitFor();
     await page.getByText('Product: secure_email_mailbox').waitFor();
     await page.getByText('Orders this month: 13 of 100').waitFor();
+    await page
+      .getByText(/^Every sender, at first use · .*: Sign with the built-in CA · Revoke at the CA$/)
+      .waitFor();
     await page.getByText('serial number 1c9e07d2').scrollIntoViewIfNeeded();
     await stage.shot('an outstanding revocation');
     await page.getByRole('button', { name: 'Mark as revoked' }).click();

@@ -143,7 +143,7 @@ it('a first message waits for the public certificate, which is revoked when its 
   const root = file('public-root.pem', server.authority.root.toString());
   const signed = partner.run(['cms', '-decrypt', '-recip', 'cert.pem', '-inkey', 'key.pem'], text);
   partner.run(['cms', '-verify', '-CAfile', root], signed);
-  assert.match(await run('ca', 'connections'), /wait\.example .* 1 of 1/);
+  assert.match(await run('ca', 'connections'), /wait\.example .* senders +wait .* 1 of 1/);
   assert.match(await run('reissue', 'count', '--domain', 'wait.example'), /place 1 order .* holds back 1/);
   assert.match(
     await run('keys', 'request', from, '--send', '--reason', 'test'),

@@ -125,7 +125,8 @@ function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: Appro
             {value.split(', ').map((one, index) => (
               <Fragment key={one}>
                 {index > 0 && ', '}
-                <SubjectValue name={name} value={one} />
+                {/* Archived messages are in the requester's files, not on any page. */}
+                {row.act === 'decrypt-archive' ? one : <SubjectValue name={name} value={one} />}
               </Fragment>
             ))}
           </LongText>

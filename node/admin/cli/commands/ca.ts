@@ -226,6 +226,8 @@ export const commands: Commands = {
           certificates: (r) => r.issued,
           pending: (r) => r.waiting,
           group: (r) => r.group ?? null,
+          'order for': (r) => r.orderFor ?? 'senders',
+          'while pending': (r) => r.whilePending ?? 'internal-ca',
           'auto-revoke': (r) => (r.autoRevoke ? 'yes' : 'no'),
           'this month': (r) => `${r.ordersThisMonth}${r.ordersPerMonth ? ` of ${r.ordersPerMonth}` : ''}`,
         }),

@@ -109,6 +109,11 @@ function IssuerItem({ row, children }: { readonly row: IssuerRow; readonly child
       </RowTitle>
       <LongText>{url}</LongText>
       {row.product && <LongText>{`${t('issuers.field.product')}: ${row.product}`}</LongText>}
+      <Caption>
+        {t(`issuers.orderFor.${row.orderFor ?? 'senders'}`)} · {t('issuers.field.whilePending')}:{' '}
+        {t(`issuers.whilePending.${row.whilePending ?? 'internal-ca'}`)}
+        {row.autoRevoke && ` · ${t('issuers.field.autoRevoke')}`}
+      </Caption>
       <Caption>{t('issuers.counts', { issued, waiting })}</Caption>
       <Caption>
         {t(row.ordersPerMonth ? 'issuers.ordersOf' : 'issuers.orders', {

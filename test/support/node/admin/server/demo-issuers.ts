@@ -8,7 +8,10 @@ export function demoIssuers(nowMs: number, done: (name: string, by: Actor) => vo
   let isConfirmed = false;
   return {
     list: async () => [...rows.values()],
-    async set({ domain, protocol, url, user, trust, contact, product, group, ordersPerMonth }, by) {
+    async set(
+      { domain, protocol, url, user, trust, contact, product, group, ordersPerMonth, autoRevoke },
+      by,
+    ) {
       const refused = { address: 'eve@example.org', why: 'unknown in the directory' };
       const counts = {
         identityUntilMs: null,
@@ -18,6 +21,7 @@ export function demoIssuers(nowMs: number, done: (name: string, by: Actor) => vo
         problems: [refused],
       };
       rows.set(domain, {
+        ...(autoRevoke && { autoRevoke }),
         domain,
         protocol,
         url,
