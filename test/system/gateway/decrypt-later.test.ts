@@ -229,7 +229,7 @@ describe('the decrypt address', () => {
     const mails = await forward(alice, 2, file('smime.p7m', domainCms), unseen);
     resultWith(mails, 'SECRET-domain');
     assert.match(
-      unquoted(resultWith(mails, 'Your request').text),
+      unquoted(resultWith(mails, 'Your decryption request').text),
       /2\. smime\.p7m\r\nNot decrypted: none of your keys/,
     );
   });
