@@ -134,6 +134,7 @@ export function ThemeProvider({ children }: { children: ReactNode }) {
     <MantineProvider
       theme={localisedTheme}
       cssVariablesResolver={cssVariables}
+      deduplicateCssVariables={false} // Generates all variables, which saves shipping the defaults as CSS.
       defaultColorScheme="auto"
       colorSchemeManager={colourScheme}
       getStyleNonce={styleNonce}
