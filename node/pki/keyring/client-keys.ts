@@ -3,8 +3,7 @@
  * certificates and OpenPGP keys that an operator imported, trusted or assigned for the address, and certificates from a
  * company directory. A key that merely arrived in a message does not count, since its owner may no longer have it.
  *
- * `models.reach` holds the keys that operators assigned to addresses and domains. Its `namesOf` returns an address with
- * and without its subaddress tag.
+ * `models.reach` holds the keys that operators assigned to addresses and domains.
  */
 
 import type { ClientKeys } from '#domain/mail/classify.ts';
@@ -15,6 +14,7 @@ import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { AssignedKey } from '#projections/reach.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type EncryptionValidator, encryptionCertificate, encryptionKey } from './encryption-keys.ts';
+import { namesOfUser } from './user-names.ts';
 
 const NO_CLIENT_KEY = reason('cause.noClientKey');
 
@@ -25,7 +25,7 @@ export async function clientKeysOf(
   validator: EncryptionValidator,
   nowMs: number,
 ): Promise<ClientKeys> {
-  const names = models.reach.namesOf(address);
+  const names = namesOfUser(models, address);
   const own = await keysOf(models, names.slice(0, 1), validator, nowMs);
   return names.length === 1 || own.certificate || own.openPgpKey
     ? own

@@ -9,22 +9,17 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import { namesOfUser } from '#node/pki/keyring/user-names.ts';
 import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { DecryptKeys, Requests } from '../pipeline/contracts/requests.ts';
 import { addressesOfOwner } from './recipient-facts.ts';
 
-/** Omits the address without its tag if that is someone else's: with the separator `-`, `anna-maria@` may not be Anna. */
-function namesOf({ reach, directory }: ReadModels, address: string): string[] {
-  const user = directory.personOf(address);
-  return reach.namesOf(address).filter((name) => user === null || directory.personOf(name) === user);
-}
-
 /** The user's current and former addresses. A former address stands only for itself, because a successor may read its mail. */
 export function addressesOfUser(models: ReadModels, address: string): string[] {
   const { directory, people } = models;
   const organisation = people.organisationOf(address);
-  const all = namesOf(models, address).flatMap((name) => {
+  const all = namesOfUser(models, address).flatMap((name) => {
     if (directory.addressesOfAccount(name).former.includes(entryKey(name))) return [name];
     // An entry may list a colleague's primary address as an alias, but the colleague gets that mail.
     const user = directory.personOf(name);
@@ -90,7 +85,7 @@ export async function entitledKeys(
       ({ recipient, atMs }) =>
         // Mail from before the address was reassigned belongs to its previous owner.
         atMs >= models.directory.takenAtMs(name) &&
-        namesOf(models, recipient).some((item) => addressKey(item) === addressKey(name)),
+        namesOfUser(models, recipient).some((item) => addressKey(item) === addressKey(name)),
     ),
   );
   return { ...keysWith(proven), isUnconfirmed: proven.length === 0 && !isComplete };

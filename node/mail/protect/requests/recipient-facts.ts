@@ -24,6 +24,7 @@ import {
   openPgpKeyFor,
 } from '#node/pki/keyring/encryption-keys.ts';
 import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
+import { namesOfUser } from '#node/pki/keyring/user-names.ts';
 import { boundsOf, CLOCK_IN_DOUBT, clockInDoubt } from '#node/platform/clock/clock-watch.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { UserDirectory } from '../directory/user-directory.ts';
@@ -79,6 +80,7 @@ export async function recipientKeys(
   const { models } = ports;
   const nowMs = ports.nowMs();
   const names = models.reach.namesOf(address);
+  const ownNames = namesOfUser(models, address);
   const strictProfile = names
     .map((name) => exactProfile(models.partners.inForce(name)))
     .find((item) => item !== null);
@@ -117,8 +119,8 @@ export async function recipientKeys(
     ...(isOurs && { client: await clientKeys(ports, address, nowMs) }),
     keySearch: discovered ? joinReasons([searched, discovered.origin].filter(Boolean)) : searched,
     // `name+tag@` is the same user, so the keys of both names may decrypt.
-    decryptCertificates: names.flatMap((name) => decryptCertificates(models, name)),
-    decryptOpenPgp: names.flatMap((name) => decryptOpenPgpKeys(models, name)),
+    decryptCertificates: ownNames.flatMap((name) => decryptCertificates(models, name)),
+    decryptOpenPgp: ownNames.flatMap((name) => decryptOpenPgpKeys(models, name)),
     pdf: pdfFacts(models, request, scope, address, nowMs),
     ...webmailFacts(models, request, scope, address),
     ...(strictProfile && { exactProfile: strictProfile }),
@@ -257,9 +259,8 @@ export async function absenceOf(
 
 /** Checks all of the user's addresses, because a message may be sent to a former or tagged one. */
 function delegateOf(models: ReadModels, absent: string, atMs: number): DeputyState {
-  const { deputies, directory, reach } = models;
-  const found = reach
-    .namesOf(absent)
+  const { deputies, directory } = models;
+  const found = namesOfUser(models, absent)
     .flatMap((name) => addressesOfOwner(models, name))
     // A delegation from before the address was reassigned belongs to its previous owner.
     .filter((address) => deputies.namedAtMs(address) >= directory.takenAtMs(address))

@@ -5,6 +5,7 @@ import { idKey } from '#domain/users/aliases.ts';
 import { packed } from '#domain/users/list-entry.ts';
 import { peopleListDecider } from '#domain/users/people-list.ts';
 import { entitledKeys } from '#node/mail/protect/requests/entitled-keys.ts';
+import { namesOfUser } from '#node/pki/keyring/user-names.ts';
 import type { Deliveries } from '#node/storage/trace/deliveries.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -27,6 +28,13 @@ const KEYS = Object.entries({
   since,
   facts: { keyId, technology: 'openpgp', publicKey: '', owner: { kind: 'person', address } },
 }));
+
+/** Users who are in no directory. */
+const ENROLLED: Record<string, { byOperator: boolean }> = {
+  'anna-lena@example.org': { byOperator: false },
+  'ben+lab@plus.example': { byOperator: false },
+  'ben+jerry@plus.example': { byOperator: true },
+};
 
 const directory = new DirectoryProjection();
 
@@ -61,10 +69,11 @@ const models = {
   },
   certificates: { withAddress: () => [] },
   reach: {
+    of: (domain: string) => ({ mark: domain === 'example.org' ? '-' : '+' }),
     keysFor: (address: string) => (address === renamed ? [{ key: 'openpgp/predecessor' }] : []),
     namesOf: (address: string) => [...new Set([address, address.replace(/[+-]\w+/, '')])],
   },
-  people: { organisationOf: () => 'first', person: () => null },
+  people: { organisationOf: () => 'first', person: (address: string) => ENROLLED[address] ?? null },
   directory,
 } as unknown as ReadModels;
 
@@ -116,5 +125,14 @@ describe('the keys for an old message', () => {
 
   it("are none for the domain key's own address", async () => {
     assert.equal(await keysOf(DOMAIN), '');
+  });
+});
+
+describe('an address with a separator', () => {
+  it('is a subaddress unless it is known as another user', () => {
+    for (const address of [annaMaria, 'anna-lena@example.org', 'ben+jerry@plus.example'])
+      assert.deepEqual(namesOfUser(models, address), [address]);
+    assert.equal(namesOfUser(models, 'anna-lab@example.org')[1], anna);
+    assert.equal(namesOfUser(models, 'ben+lab@plus.example')[1], 'ben@plus.example');
   });
 });
