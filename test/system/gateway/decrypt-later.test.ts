@@ -198,6 +198,14 @@ describe('the decrypt address', () => {
     resultWith(await forward(alice, 1, file('winmail.dat', winmail, 'application/ms-tnef')), 'SECRET-tnef');
   });
 
+  it('gives a message without an author a From field', async () => {
+    for (const from of ['', 'From: \r\n']) {
+      const mails = await forward(alice, 1, attached(old.smime.replace(/^From: .*\r\n/m, from)));
+      const [header = ''] = resultWith(mails, 'SECRET-smime').text.split('\r\n\r\n');
+      assert.match(header.match(/^From:.*/gm)?.join('|') ?? '', /^From: [^|]+@[^|]+$/);
+    }
+  });
+
   it('accepts a redirected message, and removes a forged status', async () => {
     const forged = old.smime
       .replace(/^From: bob@/m, 'From: ceo@')
@@ -327,8 +335,24 @@ describe('the decrypt address', () => {
     const marked = gateway.delivered.filter(({ text }) => /^X-Sealgate-Notice: decrypt/m.test(text));
     assert.deepEqual(
       marked.map(({ sender }) => sender),
-      Array(17).fill(''),
+      Array(19).fill(''),
     );
+  });
+});
+
+describe('incoming mail with the separator -', () => {
+  it("is decrypted with a user's keys for a subaddress, but not for another user", async () => {
+    const [tagged, colleague] = ['alice-lab@example.org', 'alice-marie@example.org'];
+    await gateway.admin.change('certificates.chooseTagMark', {
+      domain: 'example.org',
+      mark: '-',
+      reason: 'test',
+    });
+    await good(run('users', 'add', colleague, '--name', 'Alice-Marie', '--reason', 'test'));
+    const mail = message(bob, 'hyphen', pkcs7(cms(plain('SECRET-hyphen'), smime.alice), 'enveloped-data'));
+    await submit(gateway.outsidePort, { from: bob, to: [tagged, colleague], mail });
+    assert.match(shownText(await gateway.arrival(tagged)), /SECRET-hyphen/);
+    assert.equal(statusOf(await gateway.arrival(colleague)), 'not-opened');
   });
 });
 
@@ -446,9 +470,18 @@ describe('sealgate decrypt', () => {
   });
 
   it('uses domain keys if they were approved, and exits with 0', async () => {
-    const again = () => decrypt('case/inbox', 'domain', '--domain-keys', ...as('lena'));
+    mkdirSync(path('thunderbird'));
+    writeFileSync(path('thunderbird', 'Inbox'), readFileSync(path('case', 'inbox')));
+    writeFileSync(path('thunderbird', 'Inbox.msf'), '// <!-- <mdb:mork:z v="1.4"/> -->\n');
+    writeFileSync(path('thunderbird', 'Trash'), '');
+    assert.match(
+      await good(run('decrypt', path('thunderbird'), '--dry-run')),
+      /Trash: skipped: empty.*4 messages/s,
+    );
+    const again = () => decrypt('thunderbird', 'domain', '--domain-keys', ...as('lena'));
     await good(approve((await again()).err, 'otto'));
-    assert.match(await good(again()), /^decrypted +3$/m);
+    assert.match(await good(again()), /^decrypted +3$.*^skipped +2$/ms);
+    assert.match(readFileSync(path('domain', 'report.csv'), 'utf8'), /Inbox.msf","","skipped"/);
   });
 
   it("decrypts no other message under an approval, and nothing in another operator's job", async () => {

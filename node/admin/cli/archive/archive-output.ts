@@ -21,8 +21,8 @@ const COLUMNS =
   'source number outcome copy notes message-id from date signature signature-problem signer source-sha256 copy-sha256';
 
 export interface EntryResult extends Omit<ArchivedMessageResult, 'outcome'> {
-  /** `not-processed`: the job ended early. */
-  readonly outcome: ArchivedMessageResult['outcome'] | 'not-processed';
+  /** `not-processed`: the job ended early. `skipped`: the file holds no messages. */
+  readonly outcome: ArchivedMessageResult['outcome'] | 'not-processed' | 'skipped';
 }
 
 /** Call it before the approval is used, because a job that cannot write its results needs a new one. */

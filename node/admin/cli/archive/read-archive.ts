@@ -7,6 +7,8 @@ import { MESSAGE_BYTES_MAX } from '#node/admin/features/mail/ediscovery/archive-
 import { failureMessage } from '../core/errors.ts';
 
 const CHUNK_BYTES = 1024 * 1024;
+const MORK_START = '// <!-- <mdb:mork';
+const THUNDERBIRD_FILES = ['msgFilterRules.dat', 'popstate.dat', 'filterlog.html', 'junklog.html'];
 const TOO_LARGE = `larger than ${MESSAGE_BYTES_MAX / 1024 / 1024} MB`;
 
 export type ArchiveEntry = {
@@ -19,7 +21,11 @@ export type ArchiveEntry = {
       /** The relative path for its copy. No two entries have the same. */
       readonly name: string;
     }
-  | { readonly problem: string }
+  | {
+      readonly problem: string;
+      /** The file is known to hold no messages, so nothing is missing. */
+      readonly isSkipped?: true;
+    }
 );
 
 export function* readArchive(paths: readonly string[], quoting: MboxQuoting): Generator<ArchiveEntry> {
@@ -51,6 +57,10 @@ function* entriesAt(
         const file = `${String(number).padStart(6, '0')}.eml`;
         yield { source, number, ...(message ? { message, name: join(name, file) } : { problem: TOO_LARGE }) };
       }
+    } else if (stats.size === 0 && !/\.eml$/i.test(source)) {
+      yield { source, problem: 'empty', isSkipped: true };
+    } else if (isThunderbirdMetadata(source)) {
+      yield { source, problem: 'a Thunderbird index or settings file', isSkipped: true };
     } else {
       yield stats.size > MESSAGE_BYTES_MAX
         ? { source, problem: TOO_LARGE }
@@ -65,6 +75,13 @@ function* entriesAt(
 function beginsLikeMbox(path: string): boolean {
   const [start] = chunksOf(path);
   return start !== undefined && isMbox(start);
+}
+
+function isThunderbirdMetadata(path: string): boolean {
+  if (THUNDERBIRD_FILES.includes(basename(path))) return true;
+  if (!path.endsWith('.msf')) return false;
+  const [start] = chunksOf(path);
+  return start?.toString('latin1', 0, MORK_START.length) === MORK_START;
 }
 
 function* chunksOf(path: string): Generator<Buffer> {

@@ -28,7 +28,7 @@ import { align, plural, printable, singleLines } from '../core/output.ts';
 import { list, oneOf } from '../core/values.ts';
 
 const SOURCE_CHARS_MAX = 500;
-const COMPLETE: readonly string[] = ['decrypted', 'not-encrypted'];
+const COMPLETE: readonly string[] = ['decrypted', 'not-encrypted', 'skipped'];
 
 export const commands: Commands = {
   decrypt: command({
@@ -54,10 +54,11 @@ export const commands: Commands = {
     async run({ api, print }, { paths, custodians, domainKeys, out, mboxFormat, dryRun, reason }) {
       for (const path of paths) statSync(path);
       if (dryRun) {
-        const { digests, messages, problems } = surveyOf(paths, mboxFormat);
+        const { digests, messages, problems, skipped } = surveyOf(paths, mboxFormat);
         const input = inputDigest(digests);
         print(
-          { messages, distinct: digests.size, input, problems },
+          { messages, distinct: digests.size, input, problems, skipped },
+          singleLines(skipped),
           singleLines(problems),
           `${plural(messages, 'message')} (${digests.size} distinct)`,
           `Input digest: ${input}`,
@@ -99,16 +100,19 @@ export const commands: Commands = {
 function surveyOf(paths: readonly string[], quoting: MboxQuoting) {
   const digests = new Set<string>();
   const problems: string[] = [];
+  const skipped: string[] = [];
   let messages = 0;
   for (const entry of readArchive(paths, quoting)) {
-    if ('problem' in entry) {
+    if ('problem' in entry && entry.isSkipped) {
+      skipped.push(`${entry.source}: skipped: ${entry.problem}`);
+    } else if ('problem' in entry) {
       problems.push(`${entry.source}${entry.number ? `, message ${entry.number}` : ''}: ${entry.problem}`);
     } else {
       digests.add(messageDigest(entry.message));
       messages += 1;
     }
   }
-  return { digests, messages, problems };
+  return { digests, messages, problems, skipped };
 }
 
 /** Reports every entry, even after the gateway has stopped responding. Returns why the job is incomplete, or null. */
@@ -127,7 +131,11 @@ async function decryptAll(
     let results: EntryResult[] = [];
     for (const entry of batch) {
       if ('problem' in entry) {
-        add(entry, { outcome: 'unreadable', notes: [entry.problem], base64: null });
+        add(entry, {
+          outcome: entry.isSkipped ? 'skipped' : 'unreadable',
+          notes: [entry.problem],
+          base64: null,
+        });
         continue;
       }
       try {

@@ -5,7 +5,7 @@
  * the null sender, so no server can return it.
  */
 
-import { dateText, firstValue, structuredField } from '#domain/formats/mime/header.ts';
+import { addressField, dateText, firstValue, structuredField } from '#domain/formats/mime/header.ts';
 import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
 import { asciiBytes } from '#domain/formats/mime/text.ts';
@@ -90,12 +90,16 @@ const isReadableBy = (owner: string, { protection: { encrypt }, ...copy }: Copy)
   encrypt !== 'pdf' &&
   encrypt !== 'webmail';
 
-/** Mail servers discard a message whose Message-ID the mailbox already has, so the copy gets a new one. */
+/**
+ * Mail servers discard a message whose Message-ID the mailbox already has, so the copy gets a new one. Without an author, it is
+ * shown as from the decrypt address.
+ */
 function asNewMessage(version: Version, mail: OpenedMail, number: number, ports: PipelinePorts): Version {
   const { octets, entity } = version;
   const { spoolId, session } = mail.header;
   const [original] = /<[!-;=?-~]{1,250}>/.exec(firstValue(entity.header, 'message-id') ?? '') ?? [];
   const isInThread = firstValue(entity.header, 'references') !== null;
+  const hasAuthor = Boolean(firstValue(entity.header, 'from')?.trim());
   const header = Buffer.concat([
     structuredField(
       'Received',
@@ -104,7 +108,9 @@ function asNewMessage(version: Version, mail: OpenedMail, number: number, ports:
     structuredField('Message-ID', noticeId(mail, ['decrypted', String(number)], ports)),
     ...(original && !isInThread ? [structuredField('References', original)] : []),
     structuredField('Auto-Submitted', 'auto-replied'),
+    ...(hasAuthor ? [] : [addressField('From', ports.settings.decryptAddress ?? '')]),
     ...entity.header.fields
+      .filter((field) => hasAuthor || field.key !== 'from')
       .filter((field) => KEPT_FIELDS.test(field.key) || isContentField(field))
       .map(terminatedField),
     asciiBytes('\r\n'),
