@@ -3,7 +3,7 @@ import type { ErasedKind, Remaining, RemainingKind } from './erasure.ts';
 
 const ERASED_TEXTS: Readonly<Record<ErasedKind, string>> = {
   seat: "the seat and the user's name",
-  request: 'the certificate request to an external CA',
+  request: 'the certificate request to an external CA (if it is still pending, cancel it at the CA)',
   deputy: 'delegations from or to the address',
   assignment: 'key assignments',
   'own-certificate': 'certificates from the internal CA, revoked if still valid',
@@ -55,7 +55,7 @@ const REMAINING_TEXTS: Readonly<Record<RemainingKind, (count: number, names: str
 };
 
 /** The effects on mail. */
-export type Consequence = 'old-mail' | 'no-seat' | 'no-key' | 'old-letters';
+export type Consequence = 'old-mail' | 'no-seat' | 'no-key' | 'old-letters' | 'pending-order';
 
 export const CONSEQUENCES: Readonly<Record<Consequence, string>> = {
   'old-mail':
@@ -65,6 +65,8 @@ export const CONSEQUENCES: Readonly<Record<Consequence, string>> = {
     'There is no longer a key for this address. The rules decide what happens to mail for it, and may send it unencrypted. A key that arrives with a message is learnt again.',
   'old-letters':
     'Nobody can look up the passwords of old PDFs or read the mailbox. The next message creates new ones.',
+  'pending-order':
+    'A certificate order is pending at an external CA. The gateway will neither collect nor revoke it: cancel it at the CA.',
 };
 
 export const erasedLine = ({ kind, count }: { readonly kind: ErasedKind; readonly count: number }): string =>

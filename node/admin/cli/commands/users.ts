@@ -133,10 +133,8 @@ export const commands: Commands = {
       reason: reasonRequired('with --confirm'),
     },
     async run({ api, print }, { address, confirm, despiteWaiting, reason }) {
-      if (confirm === undefined) {
-        const preview = await api.erasure.preview.query({ address });
-        return print(preview, formatErasure(preview));
-      }
+      const preview = await api.erasure.preview.query({ address });
+      if (confirm === undefined) return print(preview, formatErasure(preview));
       const result = await api.erasure.erase.mutate({
         address,
         confirm,
@@ -146,6 +144,7 @@ export const commands: Commands = {
       print(
         result,
         `erased; the signed statement: sealgate users erasure-proof ${result.address} --out FILE`,
+        preview.follows.includes('pending-order') && CONSEQUENCES['pending-order'],
       );
     },
   }),

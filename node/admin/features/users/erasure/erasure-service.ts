@@ -116,9 +116,16 @@ async function previewOf(deps: ErasureDeps, input: string): Promise<ErasurePrevi
   const { present, former } = directory.addressesOfAccount(address);
   const others = new Set([...directory.addressesOf(address), ...present, ...former].map(addressKey));
   others.delete(address);
+  const isOrderPending = deps.models.externalIssuing.requestOf(address).status === 'waiting';
   const mayHavePendingMail = waiting.mails + waiting.silent.length > 0;
   return {
-    ...{ address, waiting, goes: countsOf(goes), follows: consequencesOf(goes), otherAddresses: [...others] },
+    ...{
+      address,
+      waiting,
+      goes: countsOf(goes),
+      follows: consequencesOf(goes, isOrderPending),
+      otherAddresses: [...others],
+    },
     isPossible: hasErasableData({ goes, remains }) || Boolean(deps.models.erasures.lastOf(address)?.underWay),
     remains: mayHavePendingMail
       ? [...remains, { kind: 'waiting-mail', count: waiting.mails, names: [] }]
@@ -126,12 +133,13 @@ async function previewOf(deps: ErasureDeps, input: string): Promise<ErasurePrevi
   };
 }
 
-function consequencesOf(goes: Erasable): Consequence[] {
+function consequencesOf(goes: Erasable, isOrderPending: boolean): Consequence[] {
   const follows: [Consequence, unknown][] = [
     ['old-mail', goes['private-key']],
     ['no-seat', goes.seat],
     ['no-key', goes.certificate ?? goes['openpgp-key'] ?? goes.assignment],
     ['old-letters', goes['pdf-password'] ?? goes.mailbox],
+    ['pending-order', isOrderPending],
   ];
   return follows.flatMap(([consequence, cause]) => (cause ? [consequence] : []));
 }

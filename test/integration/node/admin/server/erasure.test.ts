@@ -6,7 +6,9 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { externalRequestDecider, externalRequestStream } from '#domain/pki/certificates/external-request.ts';
 import { readErasureProof } from '#node/admin/audit/erasure-proof.ts';
+import { commands } from '#node/admin/cli/commands/users.ts';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import type { HeldEverywhere } from '#node/admin/features/mail/queue/queue-types.ts';
 import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
@@ -16,6 +18,7 @@ import type { ErasureService } from '#node/admin/features/users/erasure/erasure-
 import { erasureService, finishErasures } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
+import { perform } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { gnupgPartner } from '../../../../support/gateway/gnupg-partner.ts';
 import { opensslPartner } from '../../../../support/gateway/openssl.ts';
@@ -102,6 +105,27 @@ describe('an erasure', () => {
     );
     assert.equal(models.ownKeys.ofAddress('otto@example.org').length, 1);
     assert.equal(models.people.mayHaveSeat(olga), false, 'no mail brings her back');
+  });
+
+  it('tells the operator to cancel an order that is pending at an external CA', async () => {
+    const address = 'otis@example.org';
+    const order = {
+      type: 'RequestExternally',
+      keyId: 'k',
+      request: '',
+      issuer: 'https://ca.example',
+    } as const;
+    assert.deepEqual((await erasure.preview({ address })).follows, []);
+    await perform(parts, externalRequestDecider, externalRequestStream(address), order, stage.by('cli'));
+    let output = '';
+    const api = { erasure: { preview: { query: erasure.preview }, erase: { mutate: () => erase(address) } } };
+    const print = (_: unknown, ...lines: unknown[]): void => {
+      output = lines.join('\n');
+    };
+    const input = { address, confirm: address, reason: 'test' };
+    await commands['users erase']!.run!({ api, print } as never, input as never);
+    assert.match(output, /^erased.*cancel it at the CA/s);
+    assert.equal(parts.models.externalIssuing.requestOf(address).status, 'none');
   });
 
   it('keeps a distrusted certificate, and one that another address needs until that is erased too', async () => {
