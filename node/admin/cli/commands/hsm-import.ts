@@ -8,7 +8,7 @@ import { confirm } from '../core/prompt.ts';
 type Row = Output<'residentKeys.plan'>[number];
 
 const BATCH_KEYS = 10;
-const SELECTION = `KEYS is a kind (${HSM_KEY_KINDS.join(', ')}), imported, all, an address, the ID of a CA or the ID of a key. Exits with 1 if a key is skipped.`;
+const SELECTION = `KEYS is a kind (${HSM_KEY_KINDS.join(', ')}), imported, all, an address, the ID of a CA or the ID of a key. Exits with 1 if a key is skipped, except for a root key that you did not name.`;
 
 interface Step {
   readonly planned: string;
@@ -61,13 +61,13 @@ async function runStep(
               key: (r) => r.keyId,
               owner: (r) => r.owner,
               usage: (r) => (r.technology === 'openpgp' ? `${r.usage} (OpenPGP)` : r.usage),
-              result: (r) => (r.problem === null ? success : `! ${r.problem}`),
+              result: (r) => (r.problem === null ? success : `${r.isExempt ? 'skipped:' : '!'} ${r.problem}`),
             }),
             `${success}: ${count} of ${plural(rows.length, 'key')}`,
           ],
       count > 0 && notes,
     );
-    return count === rows.length;
+    return rows.every(({ problem, isExempt }) => problem === null || isExempt);
   };
   if (dryRun) return report(plan, step.planned, step.warning);
   need(reason, 'reason');

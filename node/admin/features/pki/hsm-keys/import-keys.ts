@@ -34,6 +34,8 @@ export interface HsmImportRow {
   readonly usage: KeyUsage;
   /** Why the key is skipped or has failed. Null if it can be processed, or has been. */
   readonly problem: string | null;
+  /** The key is left out by design, which is not a failure. `problem` says why. */
+  readonly isExempt?: true;
 }
 
 type Models = Pick<ServiceDeps['models'], 'ownKeys' | 'authorities'>;
@@ -105,7 +107,7 @@ export async function planImport(
     const problem = isSpared
       ? `the root key is better kept offline; to import it, select ${ROOT_AUTHORITY_ID} by name`
       : await unsuitability(facts, lacks);
-    rows.push(rowOf(key, problem));
+    rows.push({ ...rowOf(key, problem), ...(isSpared && { isExempt: true }) });
   }
   return rows;
 }

@@ -20,6 +20,7 @@ import {
   KEY_RESIDENCE_STREAM,
   keyResidenceDecider,
 } from '#domain/pki/keys/key-storage-policy.ts';
+import { importCommand } from '#node/admin/cli/commands/hsm-import.ts';
 import {
   type CertificatesService,
   certificatesService,
@@ -207,6 +208,12 @@ describe('an existing key', () => {
       (await planImport(parts.models, [term], lacks)).map(({ problem }) => problem);
     assert.deepEqual(await problems(olga), ['the token lacks CKM_EDDSA']);
     assert.match((await problems('authorities')).join(), /better kept offline/);
+    const exitsWithZero = (term: string) => {
+      const plan = { query: () => planImport(parts.models, [term], lacks) };
+      const context = { api: { residentKeys: { plan } }, print() {} };
+      return importCommand.run!(context as never, { select: [term], dryRun: true, reason: '' } as never);
+    };
+    assert.deepEqual([await exitsWithZero('authorities'), await exitsWithZero(olga)], [true, false]);
     assert.deepEqual(await problems(ROOT_AUTHORITY_ID), [null]);
     await assert.rejects(problems('nobody@example.org'), /is not a key/);
   });
