@@ -7,7 +7,9 @@ import type { CertificatePath } from '#node/formats/crypto/x509/path-builder.ts'
 import type { PathFault } from '#node/formats/crypto/x509/path-validation.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
-type Models = Pick<ReadModels, 'publicRoots' | 'certificates'>;
+interface Models extends Pick<ReadModels, 'certificates'> {
+  readonly publicRoots: Pick<ReadModels['publicRoots'], 'store'>;
+}
 
 /** The CA keys that an operator has distrusted, in the root store or as a certificate. */
 export function distrustedKeys({ publicRoots, certificates }: Models): ReadonlySet<string> {

@@ -99,6 +99,11 @@ it('rejects a truncated list, previews a complete one, and trusts its new root',
   const mail = `From: ${alice}\r\nTo: ${paul}\r\nSubject: reply\r\n\r\nconfidential\r\n`;
   await submit(gateway.insidePort, { from: alice, to: [paul], mail });
   assert.match((await gateway.arrival(paul)).text, /smime-type=(auth)?enveloped-data/i);
+  const without = saved('without.csv', ccadbReport(...shipped));
+  assert.match(
+    await good(run('roots', 'update', without, '--dry-run')),
+    /1 certificate of an external user is no longer trusted/,
+  );
 });
 
 it('encrypts an immediate reply while the CA is slow to answer', async (t) => {

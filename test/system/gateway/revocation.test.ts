@@ -13,15 +13,19 @@ import { type AddressInfo, createServer as createSilentServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { parse, stringify } from 'yaml';
+import { statusAlerts } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import type { ImportReport } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import { lastHolder } from '#node/host/supervisor/process-lock.ts';
 import { freePort } from '../../support/free-port.ts';
 import { keepAway } from '../../support/gateway/keep-away.ts';
+import { unquoted } from '../../support/gateway/mail-catcher.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
+import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
 import { manyLines } from '../../support/node/formats/crypto/x509/large-crl.ts';
 import {
   authority,
@@ -133,6 +137,7 @@ describe('a signature under a CA that partitions its CRL', () => {
       SOON_MS,
       () => gateway.output(),
     );
+    assert.deepEqual(await waitAlerts(), [], 'a signature alone raises no alert');
     const mail = 'From: alice@example.org\r\nSubject: to cyd\r\n\r\nhello\r\n';
     await submit(gateway.insidePort, { from: alice, to: ['cyd@partner.example'], mail });
     await until(
@@ -140,6 +145,10 @@ describe('a signature under a CA that partitions its CRL', () => {
         (await waits()).some(({ reason }) => /revocation check failed: .*gone.crl: status 503/.test(reason)),
       SOON_MS,
       () => gateway.output(),
+    );
+    assert.match(
+      (await waitAlerts()).join(),
+      /1 message is waiting: .*gone.crl: status 503.*Allow outbound HTTP to that URL/,
     );
     publish('/gone.crl', { at: at('/gone.crl') });
     assert.match(
@@ -227,6 +236,11 @@ describe('a signature under a CA with a 20 MB CRL', () => {
   });
 });
 
+const waitAlerts = async (): Promise<string[]> =>
+  statusAlerts((await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status, Date.now())
+    .filter(({ code }) => code === 'mails-waiting')
+    .map(({ sentence }) => sentence);
+
 const waits = async () =>
   (await gateway.admin.query<{ status: GatewayStatus }>('status.overview')).status.line.waits;
 
@@ -284,5 +298,42 @@ describe('without the process that checks revocation', () => {
     const { text } = await gateway.arrival('jan@partner.example');
     assert.match(text, /smime-type="?(?:authE|e)nveloped-data/);
     assert.match(await statusOfMailBy('jan', jan), /signature=valid/);
+  });
+});
+
+describe('a reply to someone whose CA stays unreachable', () => {
+  it('bounces after the wait, and the bounce and the trace name the cause', async () => {
+    const to = 'ned@partner.example';
+    await statusOfMailBy('ned', someone('ned', '/blocked.crl'));
+    const mail = 'From: alice@example.org\r\nSubject: to ned\r\n\r\nhello\r\n';
+    await submit(gateway.insidePort, { from: alice, to: [to], mail });
+    await until(
+      async () => /blocked.crl/.test((await waitAlerts()).join()),
+      SOON_MS,
+      () => gateway.output(),
+    );
+    await gateway.stop();
+    const settings = parse(readFileSync(gateway.settingsFile, 'utf8'));
+    writeFileSync(
+      gateway.settingsFile,
+      stringify({ ...settings, protect: { ...settings.protect, lookupWaitMs: 1000 } }),
+    );
+    await gateway.start();
+    const bounce = await gateway.arrival(alice, ({ text }) => text.includes('Status: 4.7.5'));
+    assert.match(
+      unquoted(bounce.text).replace(/\s+/g, ' '),
+      /check whether the recipient.* has been revoked/,
+    );
+    const run = cli('--config', gateway.settingsFile);
+    let trace = '';
+    await until(
+      async () => {
+        const { rows } = await gateway.admin.query<{ rows: { spoolId: string }[] }>('mails.list', { to });
+        trace = rows[0] ? await good(run('trace', rows[0].spoolId)) : '';
+        return /revocation check failed: .*blocked.crl: status 503/.test(trace);
+      },
+      SOON_MS,
+      () => trace,
+    );
   });
 });

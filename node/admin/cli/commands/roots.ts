@@ -160,6 +160,8 @@ export const commands: Commands = {
         result,
         diff(result.changes),
         result.concerns.map((concern) => CONCERNS[concern]),
+        result.losingTrust > 0 &&
+          `Warning: with this list, ${plural(result.losingTrust, 'certificate of an external user is', 'certificates of external users are')} no longer trusted. Mail to them may be sent unencrypted.`,
         input.dryRun && 'Dry run: nothing was changed.',
         isRefused && 'Nothing was changed. To apply this list anyway, add --force.',
       );

@@ -96,6 +96,7 @@ const KINDS: Readonly<Record<AlertCode, Kind>> = {
   'keys-undecided': shared('/certificates', 'certs --search {{address}}, then certs trust or certs distrust'),
   'public-roots-stale': shared('/certificates/trusted', 'roots update [FILE] --reason TEXT'),
   'public-roots-not-updated': local('/certificates/trusted', 'roots update --dry-run'),
+  'public-roots-removed': local('/certificates/trusted', 'roots history'),
   'public-roots-pending': shared(
     '/certificates/trusted',
     'roots list --search pending, then roots trust or roots distrust',

@@ -3,6 +3,7 @@
  * is its storage use, and `ending` means expiring.
  */
 
+import { formatReason, reason as reasonOf } from '#domain/policy/reasons.ts';
 import { seatsConcern } from '#domain/users/seats.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { mailFlowRoleOf } from '#node/host/supervisor/process-table.ts';
@@ -13,6 +14,7 @@ import { webmailAlerts } from './webmail-health.ts';
 const MEGABYTE = 1024 * 1024;
 const FREE_BYTES_WARN = 1024 * MEGABYTE; // Ten messages of the maximum size, which leaves time to free up space.
 const QUEUE_OLD_MS = 60 * 60_000; // Longer than greylisting lasts (RFC 6647 §5).
+const REVOCATION_FAILED = formatReason(reasonOf('step.revocation-unknown', { cause: '' })).trim();
 
 /** Critical ones first. */
 export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
@@ -82,7 +84,8 @@ export function statusAlerts(status: GatewayStatus, nowMs: number): Alert[] {
     raise('amber', 'queue-stuck', { count: queue.waiting, hours });
   }
   for (const { reason, mails } of status.line.waits) {
-    raise('amber', 'mails-waiting', { count: mails, reason });
+    const variant = reason.includes(REVOCATION_FAILED) && { context: 'revocation' };
+    raise('amber', 'mails-waiting', { count: mails, reason, ...variant });
   }
   if (status.line.facts > 0) raise('amber', 'facts-waiting', { count: status.line.facts });
   const { copies } = status;

@@ -5,6 +5,7 @@ import {
   PUBLIC_ROOTS_STREAM,
   type PublicRootsCommand,
   publicRootsDecider,
+  type RootList,
 } from '#domain/pki/certificates/public-roots.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
@@ -13,6 +14,7 @@ import type { Job } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { countLosingTrust } from './lost-trust.ts';
 import type { PublicRootsDeps } from './public-roots-service.ts';
 import { downloadList, shippedList } from './root-lists.ts';
 
@@ -20,6 +22,7 @@ const PUBLIC_ROOTS_FORMAT = 4; // The first event log format that has them.
 const FIRST_DOWNLOAD_MS = 15 * MINUTE_MS; // A gateway that keeps restarting must not flood the server.
 const RETRY_MS = 4 * HOUR_MS;
 const FAILING_MS = 7 * DAY_MS; // Shorter outages do not matter for a list that changes a few times a year.
+const REMOVAL_ALERT_MS = 7 * DAY_MS;
 const STALE_MS = 180 * DAY_MS;
 const GRACE_MS = 2 * DAY_MS; // Time for the first download to replace an old snapshot.
 
@@ -60,6 +63,21 @@ export function rootMaintenance(deps: Deps): { readonly job: Job; readonly alert
   };
   const currentFailure = () => (failure?.of === situation() ? failure : null);
 
+  /** Recent automatic updates that cost external users their trusted certificates. */
+  let losses: readonly { readonly number: number; readonly untilMs: number }[] = [];
+  const lossesAt = (atMs: number) => losses.filter(({ untilMs }) => atMs < untilMs);
+
+  async function apply(list: RootList, force: boolean, reason: string) {
+    const at = nowMs();
+    const number = countLosingTrust(models, list, at);
+    const result = await record(ledger, { type: 'UpdatePublicRoots', ...list, force, at }, reason);
+    if (number > 0 && result.kind !== 'refused') {
+      deps.log.warn({ certificates: number }, 'removed public roots leave external certificates untrusted');
+      losses = [...lossesAt(at), { number, untilMs: at + REMOVAL_ALERT_MS }];
+    }
+    return result;
+  }
+
   function fail(why: string, alertAtMs: number): void {
     deps.log.warn({ error: why }, 'cannot update the public roots');
     failure = {
@@ -75,8 +93,7 @@ export function rootMaintenance(deps: Deps): { readonly job: Job; readonly alert
       const list = await downloadList(deps.fetch, url, nowMs());
       const { settings } = models.publicRoots.store;
       if (!settings.enabled || settings.url !== url) return; // Changed during the download.
-      const command = { type: 'UpdatePublicRoots', ...list, force: false, at: nowMs() } as const;
-      const result = await record(ledger, command, 'scheduled update');
+      const result = await apply(list, false, 'scheduled update');
       downloadAtMs = nowMs() + DAY_MS;
       if (result.kind === 'refused') fail('The downloaded list looks truncated or outdated.', nowMs());
       else failure = null;
@@ -94,10 +111,7 @@ export function rootMaintenance(deps: Deps): { readonly job: Job; readonly alert
       return;
     }
     const shipped = await shippedList(newestAsOf);
-    if (shipped) {
-      const command = { type: 'UpdatePublicRoots', ...shipped, force: true, at: nowMs() } as const;
-      await record(ledger, command, 'software upgrade');
-    }
+    if (shipped) await apply(shipped, true, 'software upgrade');
     if (deps.mayDownload && settings.url !== null && nowMs() >= downloadAtMs) await download(settings.url);
   }
 
@@ -110,7 +124,9 @@ export function rootMaintenance(deps: Deps): { readonly job: Job; readonly alert
     const isStale = atMs > Math.max(origin.asOf + STALE_MS, enabledAt + GRACE_MS);
     const days = Math.floor((atMs - origin.asOf) / DAY_MS);
     const { why = '', alertAtMs = Infinity } = currentFailure() ?? {};
+    const number = lossesAt(atMs).reduce((sum, loss) => sum + loss.number, 0);
     return [
+      ...(number > 0 ? [createAlert('amber', 'public-roots-removed', { number })] : []),
       ...(isStale ? [createAlert('amber', 'public-roots-stale', { days })] : []),
       ...(atMs >= alertAtMs ? [createAlert('amber', 'public-roots-not-updated', { why })] : []),
       ...(count > 0 ? [createAlert('amber', 'public-roots-pending', { count })] : []),

@@ -28,6 +28,7 @@ import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { distrustedKeys } from '#node/pki/validation/public-trust.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
+import { countLosingTrust } from './lost-trust.ts';
 import { downloadList, readRoots, shippedList } from './root-lists.ts';
 
 export interface PublicRootRow {
@@ -70,6 +71,8 @@ export interface RootListUpdate {
   readonly changes: readonly RootChange[];
   /** If there are any, the list is applied only with `force`. */
   readonly concerns: readonly ListConcern[];
+  /** How many stored certificates of external users are trusted only through the removed roots. */
+  readonly losingTrust: number;
   /** Identifies the list's content. Pass it as `expected` to apply exactly the list that was previewed. */
   readonly digest: string;
   readonly applied: boolean;
@@ -180,10 +183,11 @@ export function publicRootsService(deps: PublicRootsDeps) {
       if ((request.expected ?? digest) !== digest)
         throw new AdminRefusal('conflict', 'The list has changed since the preview. Preview it again.');
       const concerns = concernsAbout(store, list);
+      const losingTrust = countLosingTrust(models, list, nowMs());
       const applied = !request.dryRun && (request.force || concerns.length === 0);
       if (applied) await execute({ type: 'UpdatePublicRoots', ...list, force: request.force }, by);
       const changes = changeRows(changesTo(store, list));
-      return { origin: originRow(list.origin), changes, concerns, digest, applied };
+      return { origin: originRow(list.origin), changes, concerns, losingTrust, digest, applied };
     },
 
     /** Approves, distrusts or re-admits a root. `id` may be a prefix. */

@@ -22,7 +22,7 @@ export function demoPublicRoots(nowMs: number, done: (name: string, by: Actor) =
     configure: async (_, by) => done('configure public roots', by),
     async update({ dryRun }, by) {
       if (!dryRun) done('update public roots', by);
-      return { origin, changes, concerns: [], digest: 'ab', applied: !dryRun };
+      return { origin, changes, concerns: [], losingTrust: 0, digest: 'ab', applied: !dryRun };
     },
     decide: async ({ trust }, by) => done(`${trust} public root`, by),
   };

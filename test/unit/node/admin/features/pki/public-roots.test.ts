@@ -3,12 +3,21 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { CCADB_URL, concernsAbout, type RootList } from '#domain/pki/certificates/public-roots.ts';
+import { countLosingTrust } from '#node/admin/features/pki/public-roots/lost-trust.ts';
 import { enablePublicRoots, rootMaintenance } from '#node/admin/features/pki/public-roots/maintain-roots.ts';
 import { shippedList } from '#node/admin/features/pki/public-roots/root-lists.ts';
+import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
-import { type Made, NOW, root } from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
+import {
+  authority,
+  type Made,
+  NOW,
+  person,
+  root,
+} from '../../../../../support/node/formats/crypto/x509/made-certificate.ts';
 import { ccadbReport } from '../../../../../support/node/pki/root-lists.ts';
 import { listOf, rootStore } from '../../../../../support/node/pki/root-store.ts';
+import { type Happening, recorded } from '../../../../../support/projections/history.ts';
 
 /** Oldest first. */
 const ROOTS = Array.from({ length: 11 }, (_, i) =>
@@ -119,6 +128,35 @@ describe('the background job', () => {
     world.response = served(ROOTS.slice(1));
     await pass(DAY_MS);
     assert.deepEqual(store.state().roots.at(-1)?.subject, 'CN=Root 10');
+  });
+
+  it("raises an alert for a week if an update removes the root of an external user's certificate", async () => {
+    const store = storeWith(listOf(...TEN));
+    const issuing = authority(TEN[1]!, 'Issuing');
+    const [bob, pinned] = [person(issuing), person(TEN[0]!)];
+    const imported = [issuing, bob, pinned, person(TEN[2]!)].map(
+      ({ certificate }): Happening => ({
+        certificate: certificate.sha256,
+        event: {
+          type: 'CertificateImported',
+          origin: 'signed-mail',
+          ...factsOfCertificate(certificate, null),
+          at: NOW,
+        },
+      }),
+    );
+    const trusted: Happening = {
+      certificate: pinned.certificate.sha256,
+      event: { type: 'CertificateTrusted', at: NOW },
+    };
+    for (const event of recorded(...imported, trusted)) store.models.applyProvisional(event);
+    assert.equal(countLosingTrust(store.models, listOf(...TEN.slice(3)), NOW), 2);
+    const { world, pass } = maintained(store);
+    world.response = served(TEN.slice(1));
+    assert.deepEqual(await pass(2 * HOUR_MS), []);
+    world.response = served(TEN.slice(2));
+    assert.deepEqual(await pass(2 * DAY_MS), ['public-roots-removed']);
+    assert.deepEqual(await pass(7 * DAY_MS), []);
   });
 
   it('downloads nothing on other gateways of a cluster, in demo mode, or without a URL', async () => {
