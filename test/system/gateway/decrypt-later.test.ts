@@ -206,6 +206,20 @@ describe('the decrypt address', () => {
     }
   });
 
+  it("is not needed for mail to a subaddress, unless that is another user's address", async () => {
+    const [tagged, colleague] = ['alice-lab@example.org', 'alice-marie@example.org'];
+    await gateway.admin.change('certificates.chooseTagMark', {
+      domain: 'example.org',
+      mark: '-',
+      reason: 'test',
+    });
+    await good(run('users', 'add', colleague, '--name', 'Alice-Marie', '--reason', 'test'));
+    const mail = message(bob, 'hyphen', pkcs7(cms(plain('for Alice only'), smime.alice), 'enveloped-data'));
+    await submit(gateway.outsidePort, { from: bob, to: [tagged, colleague], mail });
+    assert.match(shownText(await gateway.arrival(tagged)), /for Alice only/);
+    assert.equal(statusOf(await gateway.arrival(colleague)), 'not-opened');
+  });
+
   it('accepts a redirected message, and removes a forged status', async () => {
     const forged = old.smime
       .replace(/^From: bob@/m, 'From: ceo@')
@@ -337,22 +351,6 @@ describe('the decrypt address', () => {
       marked.map(({ sender }) => sender),
       Array(19).fill(''),
     );
-  });
-});
-
-describe('incoming mail with the separator -', () => {
-  it("is decrypted with a user's keys for a subaddress, but not for another user", async () => {
-    const [tagged, colleague] = ['alice-lab@example.org', 'alice-marie@example.org'];
-    await gateway.admin.change('certificates.chooseTagMark', {
-      domain: 'example.org',
-      mark: '-',
-      reason: 'test',
-    });
-    await good(run('users', 'add', colleague, '--name', 'Alice-Marie', '--reason', 'test'));
-    const mail = message(bob, 'hyphen', pkcs7(cms(plain('SECRET-hyphen'), smime.alice), 'enveloped-data'));
-    await submit(gateway.outsidePort, { from: bob, to: [tagged, colleague], mail });
-    assert.match(shownText(await gateway.arrival(tagged)), /SECRET-hyphen/);
-    assert.equal(statusOf(await gateway.arrival(colleague)), 'not-opened');
   });
 });
 
