@@ -5,7 +5,7 @@ import { HTTPS_POINTER, isDiscoveryRecord, isWithdrawal } from '#domain/pki/disc
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { queryDane } from '#node/pki/key-search/sources.ts';
 import { TXT } from '#node/platform/fetch/dns-query.ts';
-import type { DnsResult, FetchPort } from '#node/platform/fetch/port.ts';
+import type { DnsResult, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
 import { documentUrl, recordName } from './locations.ts';
 import { readStatement, withKeys } from './verify-statement.ts';
 
@@ -16,7 +16,8 @@ const DNS_NAME_CHARS_MAX = 253;
 const BLOCK = /^-----BEGIN [A-Z ]+-----\n(?:[\w-]+: .*\n)*\n?((?:[A-Za-z0-9+/]+={0,2}\n)+)/gm;
 
 export type ChannelResult =
-  | { readonly kind: 'none' }
+  /** `assumedFrom` is the DNS error that was taken to mean this. */
+  | { readonly kind: 'none'; readonly assumedFrom?: string }
   /** DNS has a statement, but the zone is unsigned or the resolver does not validate. */
   | { readonly kind: 'unvalidated'; readonly text: string }
   | { readonly kind: 'failed'; readonly why: string }
@@ -40,8 +41,10 @@ export async function lookUpDomain(ports: Ports, domain: string): Promise<Domain
     ({ message }: Error) => ({ kind: 'failed', detail: message }) as const,
   );
   if (response.kind !== 'ok') {
-    const failed = { kind: 'failed', why: `${name}: ${response.detail}` } as const;
-    return { dnssec: failed, https: failed };
+    const why = `${name}: ${response.detail}`;
+    const result: ChannelResult =
+      response.kind === 'broken-zone' ? { kind: 'none', assumedFrom: why } : { kind: 'failed', why };
+    return { dnssec: result, https: result };
   }
   const texts = response.records.map((record) => Buffer.from(record).toString('latin1'));
   const statements = texts.filter((text) => isDiscoveryRecord(text) && !text.startsWith(HTTPS_POINTER));
@@ -56,21 +59,28 @@ export async function lookUpDomain(ports: Ports, domain: string): Promise<Domain
  * Some zones fail for every name that they lack, for example because of a broken wildcard. They publish nothing, and their
  * mail must not wait. A signed zone still counts as failed, since an attacker could cause the same errors.
  */
-async function announcementOf(fetch: FetchPort, domain: string): Promise<DnsResult> {
+async function announcementOf(
+  fetch: FetchPort,
+  domain: string,
+): Promise<DnsResult | { readonly kind: 'broken-zone'; readonly detail: string }> {
   const txt = (name: string): Promise<DnsResult> => fetch.askDns({ name, type: TXT, timeoutMs: TIMEOUT_MS });
+  const unknownName = (): Promise<DnsResult> => txt(`_${randomBytes(6).toString('hex')}.${domain}`);
   const first = await txt(recordName(domain));
-  if (first.kind === 'ok') return first;
-  const [unknownName, apex] = await Promise.all([
-    txt(`_${randomBytes(6).toString('hex')}.${domain}`),
-    txt(domain),
-  ]);
-  if (unknownName.kind === 'ok' || apex.kind !== 'ok' || apex.validated) return first;
+  if (!isServerFailure(first)) return first;
+  const [before, apex] = await Promise.all([unknownName(), txt(domain)]);
+  if (!isServerFailure(before) || apex.kind !== 'ok' || apex.validated) return first;
   // During an outage, the resolver may still have the domain's TXT records. Nobody asks for this type.
   const live = await fetch.dnsRecords({ name: domain, type: 'PTR', timeoutMs: TIMEOUT_MS, fresh: true });
   if (live.kind !== 'none' && live.kind !== 'ok') return first;
-  const second = await txt(recordName(domain)); // An outage may have just ended.
-  return second.kind === 'ok' ? second : { kind: 'ok', validated: false, records: [] };
+  // An outage may have just ended. Resolvers cache failures (RFC 9520), so only a new name is sure to show that.
+  const [second, after] = await Promise.all([txt(recordName(domain)), unknownName()]);
+  if (!isServerFailure(second) || !isServerFailure(after)) return second;
+  return { kind: 'broken-zone', detail: second.detail };
 }
+
+/** A timeout or a lost connection says nothing about the zone. */
+const isServerFailure = (result: DnsResult): result is FetchFailure & { readonly code: 'ESERVFAIL' } =>
+  result.kind === 'failed' && result.code === 'ESERVFAIL';
 
 async function fromDns(
   { fetch, nowMs }: Ports,

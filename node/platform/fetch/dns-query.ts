@@ -41,7 +41,7 @@ export function queryDns(
     const response = await exchange(name, type, resolver, signal);
     const rcode = (response as { rcode?: string }).rcode;
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN')
-      return { kind: 'failed', detail: `the resolver says ${rcode}` };
+      return { kind: 'failed', detail: `the resolver says ${rcode}`, code: `E${rcode}` }; // As in node:dns.
     const records = (response.answers ?? []).flatMap((one) => {
       const { type: found, data } = one as { type: string; data: unknown };
       if (type === TXT && found === 'TXT') return [Buffer.concat([data].flat() as Buffer[])];
