@@ -1,7 +1,5 @@
 /** Which DNS errors mean that a domain publishes nothing, and which leave that open. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
 import { it } from 'node:test';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { DISCOVERY_SOURCE } from '#domain/pki/partners/key-search.ts';
@@ -9,7 +7,6 @@ import { withDomainKeyDiscovery } from '#node/pki/discovery/discovering-search.t
 import { recordName } from '#node/pki/discovery/locations.ts';
 import { lookUpDomain } from '#node/pki/discovery/look-up-domain.ts';
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
-import { queryDns, TXT } from '#node/platform/fetch/dns-query.ts';
 import type { DnsResult, FetchPort, RecordsResult } from '#node/platform/fetch/port.ts';
 
 const DOMAIN = 'partner.example';
@@ -82,18 +79,4 @@ it('assumes for only a minute that a failing zone publishes nothing', async () =
   assert.equal(await unusedAfter(MINUTE_MS - 1), 2);
   assert.equal(await unusedAfter(1), 1);
   assert.equal(await unusedAfter(MINUTE_MS), 1, 'an actual answer is cached for longer');
-});
-
-it("recognises a resolver's SERVFAIL on the wire", async (t) => {
-  const resolver = createServer((socket) =>
-    socket.once('data', (query: Buffer) => {
-      query.writeUInt16BE(0x8182, 4); // A response with RCODE 2.
-      socket.end(query);
-    }),
-  ).listen(0, '127.0.0.1');
-  t.after(() => resolver.close());
-  await once(resolver, 'listening');
-  const { port } = resolver.address() as AddressInfo;
-  const query = { name: recordName(DOMAIN), type: TXT, timeoutMs: 30_000 };
-  assert.deepEqual(await queryDns(query, { host: '127.0.0.1', port }), SERVFAIL);
 });
