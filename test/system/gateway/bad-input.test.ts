@@ -132,7 +132,7 @@ describe('an import', () => {
     assert.match(answered('n'), new RegExp(`${fingerprint}.*1 new.*Import these\\? \\[y/N\\] $`, 's'));
     assert.match(answered('y'), /1 new.*1 imported/s);
     const script = spawnSync(process.execPath, words, { encoding: 'utf8' });
-    assert.equal(script.stdout, '1 files: 0 imported, 1 already known, 0 refused\n');
+    assert.equal(script.stdout, '1 file: 0 imported, 1 already known, 0 refused\n');
   });
 
   it('reports that nothing was found in arbitrary text', async () => {
