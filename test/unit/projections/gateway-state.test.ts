@@ -502,7 +502,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 39, shape: '947ddb587aafe666821cd6e72aaa14b69b35a99458f4273cec876b9a132ba481' },
+      { format: 40, shape: 'b99218eb3263ad6f2e27ad05f418587d2e8a4d98fcb5a856049adcac5b3d99dc' },
     );
   });
 });
