@@ -228,7 +228,12 @@ describe('a hostile OpenPGP signature', () => {
 
   it('that is empty, not a signature, or a flood of signatures is malformed', async () => {
     const findSigners = knowing(trusted(own.publicKey));
-    const bad = [Buffer.alloc(0), randomBytes(100), literalPacket(MAIL), Buffer.alloc(1_000_000, 0x88)];
+    const bad = [
+      Buffer.alloc(0),
+      Buffer.from('no packets'),
+      literalPacket(MAIL),
+      Buffer.alloc(1_000_000, 0x88),
+    ];
     for (const made of bad) {
       const report = await verifyDetached({ ...request, signature: made, findSigners });
       assert.equal(report.outcome, 'not-verified');
