@@ -90,7 +90,7 @@ it("decrypts with expired, revoked and retired keys, and takes the other gateway
   await cluster.appears(second, 'last.example');
 
   assert.deepEqual(secretsIn(await forward(alice, 3)), ['expired', 'retired', 'revoked']);
-  assert.equal((await forward(carol, 1)).match(/none of your keys fits/g)?.length, 3);
+  assert.equal((await forward(carol, 1)).match(/none of your keys matches/g)?.length, 3);
 });
 
 it('asks a user without proof to try again while a gateway is down', async () => {
