@@ -1,6 +1,7 @@
 /** The entry point of the admin UI. */
 import './app/components.css';
 import './app/app.css';
+import './app/frame.css';
 import './app/focus.css';
 import { QueryClientProvider } from '@tanstack/react-query';
 import { RouterProvider } from '@tanstack/react-router';

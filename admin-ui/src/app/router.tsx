@@ -13,8 +13,8 @@ import { VIEWED_AT } from '../api/past.ts';
 import { PageHeader } from '../components/layout.tsx';
 import { ButtonLink } from '../components/links.tsx';
 import { Notice } from '../components/notice.tsx';
-import { FirstSystemPage } from '../pages/system/system-tabs.tsx';
 import { AuthGate } from './auth-gate.tsx';
+import { FirstPage } from './menu.tsx';
 
 const text = (value: unknown): string => (typeof value === 'string' ? value.slice(0, 320) : '');
 
@@ -113,7 +113,10 @@ const queue = createRoute({
   validateSearch: scalarParams('search', 'state'),
   component: lazy(() => import('../pages/mail-flow/queue/queue-page.tsx'), 'QueuePage'),
 });
-const system = createRoute({ getParentRoute: () => root, path: '/system', component: FirstSystemPage });
+
+/** A path that only leads to the pages below it. */
+const section = <Path extends string>(path: Path) =>
+  createRoute({ getParentRoute: () => root, path, component: () => <FirstPage below={path} /> });
 
 /** A lazily loaded page without search parameters. */
 const page = <Path extends string, Name extends string>(
@@ -202,7 +205,7 @@ export const router = createRouter({
     page('/rules', () => import('../pages/policy/policy-page.tsx'), 'PolicyPage'),
     page('/pdf', () => import('../pages/pdf/pdf-page.tsx'), 'PdfPage'),
     page('/webmail', () => import('../pages/webmail/webmail-page.tsx'), 'WebmailPage'),
-    page('/mail-flow', () => import('../pages/mail-flow/mail-flow-tabs.tsx'), 'FirstMailFlowPage'),
+    section('/mail-flow'),
     queue,
     page('/system/settings', () => import('../pages/system/settings/settings-page.tsx'), 'SettingsPage'),
     systemSetup,
@@ -224,7 +227,7 @@ export const router = createRouter({
       'OrganisationsPage',
     ),
     page('/cluster', () => import('../pages/cluster/cluster-page.tsx'), 'ClusterPage'),
-    system,
+    section('/system'),
     page('/mailbox', () => import('../pages/mailbox/mailbox-page.tsx'), 'MailboxPage'),
     page(
       '/operators/sign-in',

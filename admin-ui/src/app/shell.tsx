@@ -1,88 +1,36 @@
 /** The frame around every page: navigation, preferences and the signed-in operator. */
 
-import { AppShell, Box, Burger, FocusTrap, Group, ScrollArea, Stack } from '@mantine/core';
+import { AppShell, Box, Burger, FocusTrap, Group, Stack } from '@mantine/core';
 import { useMediaQuery, useWindowEvent } from '@mantine/hooks';
-import {
-  IconBook2,
-  IconCertificate,
-  IconChecks,
-  IconFileText,
-  IconHeartbeat,
-  IconHistory,
-  IconInbox,
-  IconListDetails,
-  IconLogout,
-  IconMail,
-  IconMailbox,
-  IconRoute,
-  IconServer2,
-  IconSettings,
-  IconShieldCheck,
-  IconUsers,
-} from '@tabler/icons-react';
-import { Link, Navigate, useLocation } from '@tanstack/react-router';
+import { IconHistory, IconLogout } from '@tabler/icons-react';
+import { Link } from '@tanstack/react-router';
 import { lazy, type ReactNode, Suspense, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { VIEWED_AT } from '../api/past.ts';
 import { useCan, useSession, useSignOut } from '../auth/use-session.ts';
 import { RowButton, SubtleButton } from '../components/buttons.tsx';
-import { PageHeader } from '../components/layout.tsx';
+import { HeaderParts, PageHeader } from '../components/layout.tsx';
 import { Logo } from '../components/logo.tsx';
 import { Notice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
 import { Caption } from '../components/text.tsx';
 import { toastError } from '../components/toast.tsx';
-import { SYSTEM_TABS } from '../pages/system/system-tabs.tsx';
+import { FirstPage, Menu, PageTabs } from './menu.tsx';
+import { useCurrentPage, useIsOffered, useMenu } from './use-navigation.ts';
 
-const NAV_ITEMS = [
-  { to: '/', name: 'overview', icon: IconHeartbeat, needs: 'status.overview' },
-  { to: '/mails', name: 'mails', icon: IconMail, needs: 'mails.list' },
-  { to: '/mail-flow', name: 'mailFlow', icon: IconRoute, needs: 'cloud.list' },
-  { to: '/certificates', name: 'certificates', icon: IconCertificate, needs: 'certificates.list' },
-  { to: '/people', name: 'people', icon: IconUsers, needs: 'people.domains' },
-  { to: '/rules', name: 'rules', icon: IconListDetails, needs: 'policy.state' },
-  { to: '/pdf', name: 'pdf', icon: IconFileText, needs: ['pdf.statistics', 'pdf.pairs'] },
-  { to: '/webmail', name: 'webmail', icon: IconMailbox, needs: ['webmail.statistics', 'webmail.servers'] },
-  { to: '/approvals', name: 'approvals', icon: IconChecks, needs: 'approvals.list' },
-  { to: '/log', name: 'log', icon: IconBook2, needs: 'audit.events' },
-  {
-    to: '/cluster',
-    name: 'cluster',
-    icon: IconServer2,
-    needs: VIEWED_AT === null ? 'cluster.status' : 'keyHome.status',
-  },
-  { to: '/system', name: 'system', icon: IconSettings, needs: SYSTEM_TABS.map(({ needs }) => needs) },
-  { to: '/operators', name: 'operators', icon: IconShieldCheck, needs: 'operators.list' },
-  { to: '/mailbox', name: 'mailbox', icon: IconInbox, needs: 'mailbox.list' },
-] as const;
-
-/** Pages in these sections can render without making a forbidden call, so nothing else would show that access is denied. */
-const RESTRICTED_SECTIONS: readonly string[] = ['/log', '/operators'];
-const isInSection = (item: string, path: string): boolean =>
-  path === item || (RESTRICTED_SECTIONS.includes(item) && path.startsWith(`${item}/`));
+const HEADER_PARTS = { tabs: <PageTabs /> };
 
 export function Shell({ children }: { children: ReactNode }) {
   const { t } = useTranslation();
   const { opened, isHidden, burger, open, close } = usePhoneMenu();
   const session = useSession();
   const signOut = useSignOut();
-  const isPermitted = ({ needs }: (typeof NAV_ITEMS)[number]): boolean =>
-    [needs].flat().some((procedure) => session.allowed.includes(procedure));
-  const items = NAV_ITEMS.filter((item) => isPermitted(item) && (item.name !== 'mailbox' || session.mailbox));
-  // The overview covers the whole gateway, so an operator limited to one organisation starts at their first available
-  // page.
-  const [home] = items;
-  const path = useLocation({ select: ({ pathname }) => pathname });
-  // At a past moment, a page is also unavailable if none of its data is in the log. The page reports that itself.
-  const forbiddenItem =
-    VIEWED_AT === null && NAV_ITEMS.find((item) => isInSection(item.to, path) && !isPermitted(item));
-  const content = forbiddenItem ? <Forbidden title={t(`${forbiddenItem.name}.nav`)} /> : children;
   return (
     <AppShell
       layout="alt"
       header={{ height: { base: 56, sm: 0 } }}
-      navbar={{ width: 248, breakpoint: 'sm', collapsed: { mobile: !opened } }}
-      padding={{ base: 'md', sm: 'xl' }}
+      navbar={{ width: 240, breakpoint: 'sm', collapsed: { mobile: !opened } }}
+      padding="md"
     >
       <a className="sg-skip" href="#main">
         {t('skip')}
@@ -101,28 +49,15 @@ export function Shell({ children }: { children: ReactNode }) {
         </Group>
       </AppShell.Header>
       <FocusTrap active={opened}>
-        <AppShell.Navbar p="md" aria-label={t('menu')} inert={isHidden} style={{ overflowY: 'auto' }}>
-          <Group justify="space-between" pb="lg" pt={4} px={6}>
+        <AppShell.Navbar p="xs" aria-label={t('menu')} inert={isHidden} style={{ overflowY: 'auto' }}>
+          <Group justify="space-between" pb={4} px={6}>
             <Logo />
             <Burger opened={opened} onClick={close} aria-label={t('close')} size="sm" hiddenFrom="sm" />
           </Group>
-          <AppShell.Section grow component={ScrollArea} mih={120}>
-            <Stack gap={2}>
-              {items.map(({ to, name, icon: Icon }) => (
-                <Link
-                  key={to}
-                  to={to}
-                  className="sg-nav"
-                  activeOptions={{ exact: to === '/' }}
-                  onClick={close}
-                >
-                  <Icon size={20} stroke={1.7} aria-hidden />
-                  {t(`${name}.nav`)}
-                </Link>
-              ))}
-            </Stack>
-          </AppShell.Section>
-          <Stack gap="xs" pt="md">
+          <div className="sg-menu">
+            <Menu onChosen={close} />
+          </div>
+          <Stack gap={6} pt={6}>
             <PastButton />
             <Group gap="xs" wrap="nowrap">
               <Box flex={1}>
@@ -156,8 +91,10 @@ export function Shell({ children }: { children: ReactNode }) {
         </AppShell.Navbar>
       </FocusTrap>
       <AppShell.Main id="main" tabIndex={-1}>
-        <Stack gap="lg" maw={1120} mx="auto">
-          {path === '/' && home && home.to !== '/' ? <Navigate to={home.to} replace /> : content}
+        <Stack gap="md">
+          <HeaderParts value={HEADER_PARTS}>
+            <RequirePermission>{children}</RequirePermission>
+          </HeaderParts>
         </Stack>
       </AppShell.Main>
     </AppShell>
@@ -197,12 +134,21 @@ function PastButton() {
   );
 }
 
-/** Shown instead of a page that the operator may not access. */
-function Forbidden({ title }: { title: string }) {
+/** Some pages can render without making a forbidden call, so nothing else would show that access is denied. */
+function RequirePermission({ children }: { children: ReactNode }) {
   const { t } = useTranslation();
+  const can = useCan();
+  const isOffered = useIsOffered();
+  const hasPages = useMenu().length > 0;
+  const { page, isExact } = useCurrentPage();
+  if (!page || !isExact || isOffered(page) || can(page.opensWith ?? '')) return children;
+  // The overview covers the whole gateway, so an operator limited to one organisation starts at their first page.
+  if (page.to === '/' && hasPages) return <FirstPage below="/" />;
+  // At a past moment, a page is also unavailable if none of its data is in the log. The page reports that itself.
+  if (VIEWED_AT !== null || (page.isDemoOnly && page.needs.some(can))) return children;
   return (
     <>
-      <PageHeader title={title} />
+      <PageHeader title={t(`nav.page.${page.name}`)} />
       <Notice tone="calm" title={t('error.forbidden')} />
     </>
   );

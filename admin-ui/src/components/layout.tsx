@@ -10,7 +10,7 @@ import {
   Title,
 } from '@mantine/core';
 import type { Icon } from '@tabler/icons-react';
-import { type ReactNode, useEffect, useId } from 'react';
+import { createContext, type ReactNode, useContext, useEffect, useId } from 'react';
 import { useTranslation } from 'react-i18next';
 import { focusHeading } from './focus.ts';
 import { formatNumber } from './format.tsx';
@@ -60,25 +60,34 @@ export function Card({ gap = 'sm', align, children, ...surface }: CardProps) {
 
 interface PageHeaderProps {
   readonly title: string;
-  /** The description below the title. */
+  /** The description below the title: one line. */
   readonly lead?: ReactNode;
   readonly actions?: ReactNode;
 }
 
+/** What the frame adds to the header of the page inside it. */
+export const HeaderParts = createContext<{ readonly tabs?: ReactNode; readonly help?: ReactNode }>({});
+
+/** Its height does not depend on the description or the actions, so that nothing moves between a page's tabs. */
 export function PageHeader({ title, lead, actions }: PageHeaderProps) {
+  const { tabs, help } = useContext(HeaderParts);
   useEffect(() => {
     document.title = `${title} · Sealgate`;
   }, [title]);
   return (
-    <Group justify="space-between" align="flex-end" gap="md">
-      <Stack gap={4} maw={680}>
+    <div className="sg-header">
+      <div className="sg-header-row">
         <Title order={1} className="sg-long" ref={focusHeading}>
           {title}
         </Title>
-        {lead !== undefined && <Text c="dimmed">{lead}</Text>}
-      </Stack>
-      {actions !== undefined && <Group gap="sm">{actions}</Group>}
-    </Group>
+        {actions}
+        {help}
+      </div>
+      <p className="sg-lead" title={typeof lead === 'string' ? lead : undefined}>
+        {lead}
+      </p>
+      {tabs}
+    </div>
   );
 }
 

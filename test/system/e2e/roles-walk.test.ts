@@ -14,7 +14,6 @@ import { forbiddenCalls, menuRoutes, navigate, watchCalls } from './routes.ts';
 
 /** Pages that the role may read and reaches by a link, but that are not in its menu. */
 const BY_LINK: Readonly<Record<string, string>> = {
-  'policy-operator': '/certificates/time-stamps',
   auditor: '/system/setup',
 };
 

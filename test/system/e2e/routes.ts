@@ -8,7 +8,8 @@ const PATIENCE_MS = 120_000;
 /** Neither the menu nor a tab leads to these, nor to a route with a parameter. */
 const LINKED_ONLY = [
   '/password',
-  '/mails/held',
+  '/mail-flow',
+  '/system',
   '/certificates/recovery',
   '/certificates/first-use',
   '/certificates/import',

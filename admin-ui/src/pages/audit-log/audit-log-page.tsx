@@ -20,7 +20,6 @@ import { ErrorNotice } from '../../components/notice.tsx';
 import { LoadingSkeleton } from '../../components/query-result.tsx';
 import { Hint } from '../../components/text.tsx';
 import { type Form, useForm } from '../../components/use-form.ts';
-import { AuditLogTabs } from './audit-log-tabs.tsx';
 import { EventItem, eventColumns } from './event-row.tsx';
 
 const DEBOUNCE_MS = 250;
@@ -74,7 +73,6 @@ export function AuditLogPage() {
   return (
     <>
       <PageHeader title={t('log.title')} lead={t('log.lead')} />
-      <AuditLogTabs />
       <FilterFields form={form} names={names} />
       <ErrorNotice error={query.error} />
       <Surface flush>

@@ -17,7 +17,6 @@ import { QueryResult } from '../../components/query-result.tsx';
 import { Caption, Hint, LongText, StatusBadge } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { DraftDiff } from '../policy/draft-diff.tsx';
-import { AuditLogTabs } from './audit-log-tabs.tsx';
 import '../policy/policy.css';
 
 type Difference = Extract<Awaited<ReturnType<typeof api.audit.difference.query>>, { state: 'ready' }>;
@@ -34,7 +33,6 @@ export function ChangesPage() {
   return (
     <>
       <PageHeader title={t('past.difference.title')} lead={t('past.difference.lead')} />
-      <AuditLogTabs />
       <RangeForm key={`${from} ${to}`} from={from} to={to} onRefresh={() => setRun(run + 1)} />
       {from === '' ? (
         <EmptyList icon={IconHistory} topic="past.difference.choose" />

@@ -16,7 +16,6 @@ import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { DraftDiff } from '../policy/draft-diff.tsx';
-import { AuditLogTabs } from './audit-log-tabs.tsx';
 import { EventItem, eventColumns } from './event-row.tsx';
 import '../policy/policy.css';
 
@@ -34,7 +33,6 @@ export function HistoryPage() {
   return (
     <>
       <PageHeader title={t('past.history.title')} lead={t('past.history.lead')} />
-      <AuditLogTabs />
       <SubjectForm key={JSON.stringify(subject)} subject={subject} />
       {subject.id === '' ? (
         <EmptyList icon={IconHistory} topic="past.history.choose" />

@@ -17,7 +17,6 @@ import { ListCard } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Caption, RowTitle, StatusBadge } from '../../components/text.tsx';
 import { CreateOperatorDialog, type OperatorChange, OperatorDialog } from './operator-dialogs.tsx';
-import { OperatorTabs } from './operator-tabs.tsx';
 
 const rolesText = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string =>
   [...roles.map((role) => t(`role.${role}`)), ...ownRoles].join(', ');
@@ -41,7 +40,6 @@ export function OperatorsPage() {
           )
         }
       />
-      <OperatorTabs />
       <QueryResult query={query}>
         {(operators) => (
           <ListCard

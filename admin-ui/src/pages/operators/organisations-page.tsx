@@ -15,7 +15,6 @@ import { organisationName } from '../../components/organisation-select.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, RowTitle } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { OperatorTabs } from './operator-tabs.tsx';
 
 type Organisation = Awaited<ReturnType<typeof api.organisations.list.query>>[number];
 
@@ -74,7 +73,6 @@ export function OrganisationsPage() {
   return (
     <>
       <PageHeader title={title} lead={t('organisations.lead')} actions={can('organisations.add') && add} />
-      <OperatorTabs />
       <QueryResult query={query}>
         {(rows) => (
           <ListCard

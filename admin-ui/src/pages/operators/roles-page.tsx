@@ -14,7 +14,6 @@ import { RowList } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Caption, RowTitle } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { OperatorTabs } from './operator-tabs.tsx';
 import { type AllRoles, type CustomRole, permissionText, ROLES, rolesQuery } from './roles.ts';
 
 const EMPTY_ROLE: CustomRole = { name: '', permissions: [], operators: [] };
@@ -46,7 +45,6 @@ export function RolesPage() {
   return (
     <>
       <PageHeader title={t('operators.roles')} lead={t('roles.lead')} actions={canEdit && add} />
-      <OperatorTabs />
       <QueryResult query={query}>
         {(all) => (
           <Surface title={t('roles.own')} flush>

@@ -15,7 +15,6 @@ import { certificateLink } from '../../../components/links.tsx';
 import { ListCard } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
-import { CertificateTabs } from '../certificate-tabs.tsx';
 import { DomainKeysCard } from './domain-keys-card.tsx';
 import { HsmKeysCard } from './hsm-keys-card.tsx';
 import { IssuersCard } from './issuers-card.tsx';
@@ -44,7 +43,6 @@ export function AuthoritiesPage() {
           )
         }
       />
-      <CertificateTabs />
       <QueryResult query={query}>
         {(rows) => (
           <Stack gap="lg">

@@ -11,7 +11,6 @@ import { EmptyList, PageHeader } from '../../../components/layout.tsx';
 import { ButtonLink, certificateLink, TextLink } from '../../../components/links.tsx';
 import { PagedList } from '../../../components/lists.tsx';
 import { BodyText, Caption, ItemTitle, LongText } from '../../../components/text.tsx';
-import { CertificateTabs } from '../certificate-tabs.tsx';
 import { formatFingerprint, formatValidity, shortName } from '../certificate-text.ts';
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
 import { PendingCasNotice } from '../trust-notices.tsx';
@@ -38,7 +37,6 @@ export function ConflictsPage() {
           )
         }
       />
-      <CertificateTabs />
       <Stack gap="md">
         <PendingCasNotice />
         <PagedList

@@ -16,7 +16,6 @@ import { QueryResult } from '../../../components/query-result.tsx';
 import { Hint, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { splitList, useForm } from '../../../components/use-form.ts';
-import { CertificateTabs } from '../certificate-tabs.tsx';
 import { PublishedCard } from './published-card.tsx';
 import { DISCOVERY, Findings, SigningKey, StatementKeys } from './statement.tsx';
 
@@ -27,7 +26,6 @@ export function DiscoveryPage() {
   return (
     <>
       <PageHeader title={t('discovery.title')} lead={t('discovery.lead')} />
-      <CertificateTabs />
       <QueryResult query={query}>
         {(state) => (
           <Stack gap="md">

@@ -12,7 +12,6 @@ import { EmptyList, PageHeader } from '../../../components/layout.tsx';
 import { PagedList } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
-import { CertificateTabs } from '../certificate-tabs.tsx';
 import { ImportDialog } from '../import-dialog.tsx';
 import { ExpiringItem } from './expiring-row.tsx';
 
@@ -37,7 +36,6 @@ export function ExpiringPage() {
         }
       />
       <ImportDialog opened={importing} onClose={() => setImporting(false)} />
-      <CertificateTabs />
       <Group gap="sm">
         <SegmentedControl
           aria-label={t('ending.within')}

@@ -16,7 +16,6 @@ import { ListCard, PagedList } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { CertificateTabs } from '../certificate-tabs.tsx';
 import { CertificateState } from '../list/certificate-state.tsx';
 
 const ALL = '*';
@@ -51,7 +50,6 @@ export function FirstUsePage() {
           )
         }
       />
-      <CertificateTabs />
       <Stack gap="lg">
         <QueryResult query={query}>
           {(settings) => (

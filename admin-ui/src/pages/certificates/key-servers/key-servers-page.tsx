@@ -18,7 +18,6 @@ import { BodyText, Caption, LongText, RowTitle } from '../../../components/text.
 import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
-import { CertificateTabs } from '../certificate-tabs.tsx';
 import { EntryDetails } from '../report-list.tsx';
 import { KEY_SEARCH, SourcesForm } from './sources-form.tsx';
 
@@ -29,7 +28,6 @@ export function KeyServersPage() {
   return (
     <>
       <PageHeader title={t('keyServers.title')} lead={t('keyServers.lead')} />
-      <CertificateTabs />
       <QueryResult query={query}>
         {(state) => (
           <Stack gap="md">

@@ -24,7 +24,6 @@ import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
-import { CertificateTabs } from '../certificate-tabs.tsx';
 import { shortName } from '../certificate-text.ts';
 import { ImportDialog } from '../import-dialog.tsx';
 import { CertificateState, stateOf } from './certificate-state.tsx';
@@ -85,7 +84,6 @@ export function CertificatesPage() {
           </>
         }
       />
-      <CertificateTabs />
       <Group gap="sm" align="flex-end">
         <SearchField
           flex="3 1 220px"

@@ -20,7 +20,6 @@ import { QueryResult } from '../../../components/query-result.tsx';
 import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
-import { CertificateTabs } from '../certificate-tabs.tsx';
 
 export function TimeStampsPage() {
   const { t } = useTranslation();
@@ -36,7 +35,6 @@ export function TimeStampsPage() {
         lead={t('timeStamps.lead')}
         actions={can('timeStamps.set') ? add : undefined}
       />
-      <CertificateTabs />
       <QueryResult query={query}>
         {(servers) => (
           <Stack gap="sm">

@@ -13,7 +13,6 @@ import { certificateLink, TextLink } from '../../../components/links.tsx';
 import { ListCard } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, Hint, StatusBadge } from '../../../components/text.tsx';
-import { CertificateTabs } from '../certificate-tabs.tsx';
 import { shortName } from '../certificate-text.ts';
 import { ImportDialog } from '../import-dialog.tsx';
 import { TrustButton } from '../trust-button.tsx';
@@ -39,7 +38,6 @@ export function TrustedPage() {
           )
         }
       />
-      <CertificateTabs />
       <Stack gap="lg">
         {can('authorities.undecided') && <UndecidedCard />}
         <QueryResult query={privateCas}>

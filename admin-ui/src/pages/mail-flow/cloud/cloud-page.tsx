@@ -14,7 +14,6 @@ import { EmptyList, PageHeader } from '../../../components/layout.tsx';
 import { ListCard } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Hint, ItemTitle, StatusBadge } from '../../../components/text.tsx';
-import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
 import { CLOUD_KEY } from './cloud-step.tsx';
 
@@ -32,7 +31,6 @@ export function CloudPage() {
         lead={t('cloud.lead')}
         actions={query.data && query.data.length > 0 && add}
       />
-      <MailFlowTabs />
       <QueryResult query={query}>
         {(servers) => (
           <ListCard

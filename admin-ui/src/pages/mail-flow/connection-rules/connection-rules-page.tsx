@@ -15,7 +15,6 @@ import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
-import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import { LimitsCard } from './limits-card.tsx';
 import { RulesCard } from './rules-card.tsx';
 
@@ -25,7 +24,6 @@ export function ConnectionRulesPage() {
   return (
     <>
       <PageHeader title={t('connectionRules.title')} lead={t('connectionRules.lead')} />
-      <MailFlowTabs />
       <QueryResult query={query}>
         {(state) => (
           <>

@@ -15,7 +15,6 @@ import { ListCard } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, Hint, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
-import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import {
   type DeviceAction,
   DeviceActionDialog,
@@ -35,7 +34,6 @@ export function DevicesPage() {
   return (
     <>
       <PageHeader title={t('devices.title')} lead={t('devices.lead')} actions={add} />
-      <MailFlowTabs />
       <QueryResult query={query}>
         {({ devices, door: listener /* legacy name */, refused: rejected }) => (
           <>

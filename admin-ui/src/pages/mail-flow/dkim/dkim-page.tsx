@@ -18,7 +18,6 @@ import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Hint, MonoText, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
-import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 
 export function DkimPage() {
   const { t } = useTranslation();
@@ -36,7 +35,6 @@ export function DkimPage() {
   return (
     <>
       <PageHeader title={t('dkim.title')} lead={t('dkim.lead')} />
-      <MailFlowTabs />
       <QueryResult query={query}>
         {(state) => (
           <>

@@ -29,7 +29,6 @@ import { useForm } from '../../../components/use-form.ts';
 import { CursorList, type CursorPages, GapNotices, useCursorPages } from '../../messages/cursor-list.tsx';
 import { EnvelopeLines, messageColumns } from '../../messages/message-row.tsx';
 import { QueuedActions } from '../../messages/queued-actions.tsx';
-import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 import '../../messages/messages.css';
 
 const DEBOUNCE_MS = 250;
@@ -58,7 +57,6 @@ export function QueuePage() {
   return (
     <>
       <PageHeader title={t('queue.title')} lead={t('queue.lead')} />
-      <MailFlowTabs />
       <SimpleGrid cols={{ base: 1, xs: 2, md: 4 }} spacing="md">
         <SearchField placeholder={t('queue.placeholder')} {...form.field('search')} />
         <TextInput label={t('queue.domain')} placeholder="example.org" {...form.field('domain')} />

@@ -25,7 +25,6 @@ import {
 } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
-import { MailFlowTabs } from '../mail-flow-tabs.tsx';
 
 const DAYS = 7;
 
@@ -38,7 +37,6 @@ export function TlsPage() {
   return (
     <>
       <PageHeader title={t('tlsOut.title')} lead={t('tlsOut.lead')} />
-      <MailFlowTabs />
       <CheckCard />
       <QueryResult query={query}>
         {({ succeeded, failed, domains, isCut: isTruncated, reports }) => (

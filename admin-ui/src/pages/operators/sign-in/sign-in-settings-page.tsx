@@ -20,7 +20,6 @@ import { QueryResult } from '../../../components/query-result.tsx';
 import { RevealedSecret } from '../../../components/revealed-secret.tsx';
 import { BodyText, StatusBadge } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
-import { OperatorTabs } from '../operator-tabs.tsx';
 import { AccountList } from './account-list.tsx';
 import { ProviderCard } from './provider-card.tsx';
 
@@ -36,7 +35,6 @@ export function SignInSettingsPage() {
   return (
     <>
       <PageHeader title={t('signInSettings.title')} lead={t('signInSettings.lead')} />
-      <OperatorTabs />
       <QueryResult query={query}>
         {(state) => (
           <>

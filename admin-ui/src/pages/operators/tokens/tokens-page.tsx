@@ -20,7 +20,6 @@ import { QueryResult } from '../../../components/query-result.tsx';
 import { RevealedSecret } from '../../../components/revealed-secret.tsx';
 import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { type Form, useForm } from '../../../components/use-form.ts';
-import { OperatorTabs } from '../operator-tabs.tsx';
 
 const creatorOf = ({ maker: creator }: TokenRow): string => creator.replace('operator/', '');
 
@@ -57,7 +56,6 @@ export function TokensPage() {
   return (
     <>
       <PageHeader title={t('tokens.title')} lead={t('tokens.lead')} actions={actions} />
-      <OperatorTabs />
       <QueryResult query={query}>
         {(rows) => <ListCard name={t('tokens.title')} {...{ rows, columns, renderRow, empty }} />}
       </QueryResult>

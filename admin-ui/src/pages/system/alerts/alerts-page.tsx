@@ -14,7 +14,6 @@ import { EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
 import { RowList } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
-import { SystemTabs } from '../system-tabs.tsx';
 import { AlertLink, alertText } from './alert-text.tsx';
 import { type Channel, ChannelDialog, ChannelItem } from './channel.tsx';
 
@@ -50,7 +49,6 @@ export function AlertsPage() {
   return (
     <>
       <PageHeader title={t('alarms.title')} lead={t('alarms.lead')} actions={add} />
-      <SystemTabs />
       <Stack gap="lg">
         <Surface title={t('alarms.channels')} flush>
           <QueryResult query={query}>

@@ -17,7 +17,6 @@ import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Hint, LongText, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
-import { SystemTabs } from '../system-tabs.tsx';
 import {
   BACKUPS_KEY,
   type BackupPlan,
@@ -56,7 +55,6 @@ export function BackupPage() {
         lead={t('backup.lead')}
         actions={plan && can('backups.start') ? start : undefined}
       />
-      <SystemTabs />
       <QueryResult query={query}>
         {(state) => (
           <Stack gap="lg">

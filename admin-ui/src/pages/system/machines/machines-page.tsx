@@ -14,7 +14,6 @@ import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Caption, Hint, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { SystemTabs } from '../system-tabs.tsx';
 
 const POLL_MS = 3000; // An operator who is draining a gateway watches the count fall.
 
@@ -28,7 +27,6 @@ export function MachinesPage() {
   return (
     <>
       <PageHeader title={t('machines.title')} lead={t('machines.lead')} />
-      <SystemTabs />
       <QueryResult query={query}>
         {(rows) =>
           rows.map((row) => <MachineCard key={row.name} row={row} onChanged={() => void query.refetch()} />)

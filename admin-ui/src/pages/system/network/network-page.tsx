@@ -17,7 +17,6 @@ import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, LongText, StatusBadge } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { SystemTabs } from '../system-tabs.tsx';
 
 const POLL_MS = 2000;
 
@@ -48,7 +47,6 @@ export function NetworkPage() {
   return (
     <>
       <PageHeader title={t('network.title')} lead={t('network.lead')} />
-      <SystemTabs />
       {readOnly && <Notice tone="calm">{t(`network.readOnly.${readOnly}`)}</Notice>}
       {trial && <TrialNotice trial={trial} untilMs={query.dataUpdatedAt + trial.leftMs} onEnded={changed} />}
       {last && !trial && (

@@ -17,7 +17,6 @@ import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, LongText, StatusBadge } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { SystemTabs } from '../system-tabs.tsx';
 
 const POLL_MS = 3000; // An ACME order takes seconds.
 const SOON_MS = 14 * 86_400_000; // The same threshold as the alert.
@@ -34,7 +33,6 @@ export function ServerCertificatesPage() {
   return (
     <>
       <PageHeader title={t('servers.title')} lead={t('servers.lead')} />
-      <SystemTabs />
       {hasSwitchedToHttps && (
         <Notice tone="calm">{t('servers.byHttps', { address: `https://${location.host}/` })}</Notice>
       )}

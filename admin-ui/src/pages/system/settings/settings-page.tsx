@@ -17,7 +17,6 @@ import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { type Form, useForm } from '../../../components/use-form.ts';
-import { SystemTabs } from '../system-tabs.tsx';
 import { ClusterSettingsCard, useComparison } from './cluster-settings.tsx';
 import {
   RestartNotice,
@@ -37,7 +36,6 @@ export function SettingsPage() {
   return (
     <>
       <PageHeader title={t('settings.title')} lead={t('settings.lead')} />
-      <SystemTabs />
       {query.data?.isRestarting ? (
         <RestartNotice state={query.data} />
       ) : (

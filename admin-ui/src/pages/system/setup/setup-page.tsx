@@ -10,7 +10,6 @@ import { TextLink } from '../../../components/links.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText } from '../../../components/text.tsx';
-import { SystemTabs } from '../system-tabs.tsx';
 import { ApplyStep } from './apply-step.tsx';
 import { QuestionStep } from './question-step.tsx';
 import { TestStep } from './test-step.tsx';
@@ -23,7 +22,6 @@ export function SetupPage() {
   return (
     <>
       <PageHeader title={t('setup.title')} lead={t('setup.lead')} />
-      <SystemTabs />
       <QueryResult query={useSetup()}>{(state) => <Steps state={state} />}</QueryResult>
     </>
   );

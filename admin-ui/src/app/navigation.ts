@@ -1,0 +1,153 @@
+/**
+ * The list of pages, from which the menu, the tabs, the search and the help links are drawn. A new page needs a route in
+ * `router.tsx`, a line here, and its label in `locales/<language>/admin/navigation.json`.
+ */
+import {
+  type Icon,
+  IconBell,
+  IconBook2,
+  IconCertificate,
+  IconChecks,
+  IconClock,
+  IconFileText,
+  IconHeartbeat,
+  IconInbox,
+  IconListDetails,
+  IconMail,
+  IconMailbox,
+  IconMailPause,
+  IconRoute,
+  IconServer2,
+  IconSettings,
+  IconShieldCheck,
+  IconUsers,
+} from '@tabler/icons-react';
+import type { LinkProps } from '@tanstack/react-router';
+
+export interface Page {
+  /** The label is `nav.page.<name>`, and further words that find the page are `keywords.<name>`. */
+  readonly name: string;
+  readonly to: NonNullable<LinkProps['to']>;
+  /** The search parameters that select this view, if several pages share a path. */
+  readonly search?: Readonly<Record<string, string>>;
+  /** The page is offered to operators who may call one of these procedures. */
+  readonly needs: readonly string[];
+  /** Replaces `needs` at a past moment. */
+  readonly needsInPast?: readonly string[];
+  /** Operators who may call this procedure can follow a link to the page, although it is not offered to them. */
+  readonly opensWith?: string;
+  /** The section of the manual: a file in `docs/` without `.md`, and optionally an anchor. */
+  readonly help: string;
+  /** Reached by a link or the search, not by the menu or a tab. */
+  readonly isUnlisted?: boolean;
+  readonly isDemoOnly?: boolean;
+}
+
+/** A menu item. If it has several pages, they are its tabs. */
+export interface MenuItem {
+  readonly group: 'mail' | 'encryption' | 'users' | 'configuration' | 'access';
+  /** The translation key. */
+  readonly label: string;
+  readonly icon: Icon;
+  readonly pages: readonly Page[];
+}
+
+const page = (
+  name: string,
+  to: Page['to'],
+  needs: string | readonly string[],
+  help: string,
+  options: Partial<Page> = {},
+): Page => ({ name, to, needs: [needs].flat(), help, ...options });
+
+/** An item that is labelled like its only page. */
+const single = (group: MenuItem['group'], icon: Icon, ...only: Parameters<typeof page>): MenuItem => ({
+  group,
+  icon,
+  label: `nav.page.${only[0]}`,
+  pages: [page(...only)],
+});
+
+const tabbed = (group: MenuItem['group'], icon: Icon, name: string, pages: readonly Page[]): MenuItem => ({
+  group,
+  icon,
+  label: `nav.item.${name}`,
+  pages,
+});
+
+const UNLISTED = { isUnlisted: true };
+
+// biome-ignore format: a table, with one page on each line.
+export const MENU: readonly MenuItem[] = [
+  single('mail', IconHeartbeat, 'overview', '/', 'status.overview', 'operations/monitoring#overview-page'),
+  single('mail', IconMail, 'messages', '/mails', 'mails.list', 'guides/operating#message-tracking'),
+  single('mail', IconMailPause, 'quarantine', '/mails/held', 'queue.heldEverywhere', 'guides/operating#queue-and-quarantine'),
+  single('mail', IconClock, 'queue', '/mail-flow/queue', 'queue.queuedEverywhere', 'guides/operating#queue-and-quarantine'),
+  single('mail', IconInbox, 'mailbox', '/mailbox', 'mailbox.list', 'install/first-run', { isDemoOnly: true }),
+
+  single('encryption', IconListDetails, 'policy', '/rules', 'policy.state', 'guides/rules'),
+  tabbed('encryption', IconCertificate, 'certificates', [
+    page('certificates', '/certificates', 'certificates.list', 'guides/keys'),
+    page('conflicts', '/certificates/conflicts', 'certificates.conflicts', 'guides/keys#keys-learned-from-incoming-mail'),
+    page('trusted', '/certificates/trusted', 'publicRoots.list', 'guides/trust'),
+    page('expiring', '/certificates/ending', 'certificates.endings', 'guides/keys#expiry'),
+    page('keyServers', '/certificates/servers', 'keySearch.state', 'guides/keys#look-up-keys'),
+    page('discovery', '/certificates/discovery', 'discovery.state', 'guides/keys#domain-key-discovery'),
+    page('authorities', '/certificates/authorities', 'authorities.list', 'guides/certificate-authorities'),
+    page('timeStamps', '/certificates/time-stamps', 'timeStamps.servers', 'guides/keys#timestamps'),
+    page('firstUse', '/certificates/first-use', 'certificates.firstUse', 'guides/keys#trust-on-first-use', UNLISTED),
+    page('bulkImport', '/certificates/import', 'imports.unfinished', 'guides/keys#bulk-import', UNLISTED),
+    page('recovery', '/certificates/recovery', 'certificates.recoverable', 'guides/keys#recover-a-users-keys', UNLISTED),
+  ]),
+  single('encryption', IconFileText, 'pdf', '/pdf', ['pdf.statistics', 'pdf.pairs'], 'guides/pdfmail'),
+  single('encryption', IconMailbox, 'webmail', '/webmail', ['webmail.statistics', 'webmail.servers'], 'guides/webmail'),
+
+  single('users', IconUsers, 'users', '/people', 'people.domains', 'guides/operating#domains-and-users'),
+
+  tabbed('configuration', IconRoute, 'mailFlow', [
+    page('connectionRules', '/mail-flow/door', 'door.state', 'guides/mail-flow#connection-rules'),
+    page('cloud', '/mail-flow/cloud', 'cloud.list', 'guides/cloud-mail'),
+    page('devices', '/mail-flow/devices', 'devices.list', 'guides/mail-flow#printers-and-applications'),
+    page('outboundTls', '/mail-flow/tls', 'tlsOut.statistics', 'guides/mail-flow#tls'),
+    page('dkim', '/mail-flow/dkim', 'dkim.state', 'guides/mail-flow#dkim-arc-and-authentication-results'),
+  ]),
+  tabbed('configuration', IconSettings, 'system', [
+    page('gateways', '/system/machines', 'system.machines', 'operations/system'),
+    page('serverCertificates', '/system/certificates', 'serverCertificates.list', 'operations/system#tls-certificates'),
+    page('network', '/system/network', 'network.view', 'operations/system#network'),
+    page('backup', '/system/backup', 'backups.state', 'operations/backup'),
+    page('settings', '/system/settings', 'settings.state', 'reference/configuration'),
+    page('setup', '/system/setup', 'setup.carryOut', 'install/first-run#use-the-setup-wizard', { opensWith: 'setup.state' }),
+  ]),
+  single('configuration', IconServer2, 'cluster', '/cluster', 'cluster.status', 'operations/clustering', { needsInPast: ['keyHome.status'] }),
+  single('configuration', IconBell, 'alerts', '/system/alarms', 'alarms.channels', 'operations/monitoring#alert-channels'),
+
+  tabbed('access', IconShieldCheck, 'operators', [
+    page('operators', '/operators', 'operators.list', 'operations/roles'),
+    page('signIn', '/operators/sign-in', 'signIn.state', 'operations/sign-in'),
+    page('roles', '/operators/roles', 'roles.list', 'operations/roles#custom-roles'),
+    page('tokens', '/operators/tokens', 'tokens.list', 'reference/api#tokens'),
+    // Not `organisations.list`, which every operator may call in order to select a rule set.
+    page('organisations', '/operators/organisations', 'operators.list', 'guides/organisations'),
+  ]),
+  single('access', IconChecks, 'approvals', '/approvals', 'approvals.list', 'operations/roles#four-eyes-approval'),
+  tabbed('access', IconBook2, 'auditLog', [
+    page('events', '/log', 'audit.events', 'operations/audit#search-the-audit-log'),
+    page('compare', '/log/difference', 'audit.difference', 'operations/audit#compare-two-states'),
+    page('history', '/log/history', 'audit.history', 'operations/audit#view-the-history-of-an-item'),
+  ]),
+];
+
+// biome-ignore format: like the table above.
+const ACCOUNT = page('account', '/password', 'session.current', 'operations/sign-in#two-factor-authentication', UNLISTED);
+
+export const PAGES: readonly Page[] = [...MENU.flatMap(({ pages }) => pages), ACCOUNT];
+
+/** The page at a URL. A URL that is not listed, such as that of one message, belongs to the closest page above it. */
+export function pageAt(path: string, search: Readonly<Record<string, unknown>>): Page | undefined {
+  const matches = ({ to, search: view = {} }: Page): boolean =>
+    (path === to || path.startsWith(`${to}/`)) &&
+    Object.entries(view).every(([name, value]) => search[name] === value);
+  const precision = (candidate: Page): number => candidate.to.length + (candidate.search ? 0.5 : 0);
+  return PAGES.filter(matches).sort((a, b) => precision(b) - precision(a))[0];
+}
