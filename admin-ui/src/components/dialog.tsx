@@ -15,8 +15,7 @@ interface DialogProps {
 /** The ids of the open dialogs, topmost last. */
 const openDialogs = new Set<string>();
 
-export function Dialog({ opened, title, size = 'md', children, onClose }: DialogProps) {
-  const { t } = useTranslation();
+export function useCloseOnEscape(opened: boolean, onClose: () => void): void {
   const id = useId();
   useEffect(() => {
     if (opened) openDialogs.add(id);
@@ -30,6 +29,11 @@ export function Dialog({ opened, title, size = 'md', children, onClose }: Dialog
     onClose();
   };
   useWindowEvent('keydown', closeOnEscape, { capture: true });
+}
+
+export function Dialog({ opened, title, size = 'md', children, onClose }: DialogProps) {
+  const { t } = useTranslation();
+  useCloseOnEscape(opened, onClose);
   return (
     <Modal
       opened={opened}

@@ -10,6 +10,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton, SubtleButton } from './buttons.tsx';
 import { saveBlob } from './files.ts';
+import { locale } from './format.tsx';
 import { type Column, type PartialRows, toCsv } from './list-view.ts';
 import { ErrorNotice, Notice } from './notice.tsx';
 
@@ -40,7 +41,10 @@ export function ExportButton<Row>({ name, columns, rows }: ExportButtonProps<Row
         ...(rest || part > 1 ? [t('list.part', { part })] : []),
         ...(gaps.length > 0 ? [t('list.incomplete')] : []),
       ];
-      saveBlob(`${nameParts.join(', ')}.csv`, new Blob([toCsv(all, columns)], { type: 'text/csv' }));
+      saveBlob(
+        `${nameParts.join(', ')}.csv`,
+        new Blob([toCsv(all, columns, locale())], { type: 'text/csv' }),
+      );
       setSaved({ count: all.length, gaps, rest, part });
     },
   });

@@ -30,8 +30,10 @@ interface FormDialogProps<Result> extends ActionEffects {
   readonly dangerous?: boolean;
   /** Prevents submitting, for example while the input is incomplete. */
   readonly blocked?: boolean;
-  /** Reset when the dialog closes. */
-  readonly form?: { reset(): void };
+  /** Shows the gateway's validation errors at its fields, and is reset when the dialog closes. */
+  readonly form?: { reset(): void; showError?(error: unknown): void };
+  /** Runs before submitting, and prevents that by returning false. Usually calls the form's `check`. */
+  validate?(): boolean;
   /** Do not close on success, because the caller replaces the dialog with another one. */
   readonly staysOpen?: boolean;
   readonly children?: ReactNode;
@@ -57,10 +59,15 @@ export function FormDialog<Result>(props: FormDialogProps<Result>) {
     close();
     props.onDone?.();
   };
-  const action = useAction<Result>(props.onSubmit, { success, invalidates, onSuccess });
+  const action = useAction<Result>(props.onSubmit, {
+    success,
+    invalidates,
+    onSuccess,
+    onError: props.form?.showError,
+  });
   const submit = (event: FormEvent): void => {
     event.preventDefault();
-    if (!blocked && !action.isPending) action.mutate();
+    if (!blocked && !action.isPending && props.validate?.() !== false) action.mutate();
   };
   return (
     <Dialog opened={opened} onClose={close} title={title} size={size}>
@@ -127,7 +134,7 @@ export function ReasonDialog({ needsReason = true, word, onConfirm, children, ..
   return (
     <FormDialog
       {...props}
-      form={{ reset }}
+      form={{ ...props.form, reset }}
       blocked={props.blocked || !isConfirmed || (needsReason && reason.length < REASON_CHARS_MIN)}
       onSubmit={() => onConfirm(reason)}
     >

@@ -1,10 +1,11 @@
-/** Formats times, numbers and sizes in the current language. */
+/** Formats times, numbers and sizes for the current language and the browser's region. */
 
 import { Text, Tooltip } from '@mantine/core';
 import i18next from 'i18next';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { VIEWED_AT } from '../api/past.ts';
+import { regionalLocale } from './regional-locale.ts';
 
 const STEPS: readonly [Intl.RelativeTimeFormatUnit, number][] = [
   ['day', 86_400_000],
@@ -15,18 +16,36 @@ const STEPS: readonly [Intl.RelativeTimeFormatUnit, number][] = [
 const RELATIVE_UNTIL_MS = 7 * 86_400_000; // Beyond a week, a date is more useful.
 const TICK_MS = 30_000;
 
-export function formatDateTime(atMs: number): string {
-  return new Intl.DateTimeFormat(i18next.language, { dateStyle: 'medium', timeStyle: 'medium' }).format(atMs);
+export const locale = (): string => regionalLocale(i18next.language, navigator.language);
+
+/** Creating a format takes far longer than using it, and a table formats hundreds of times. */
+const dateFormats = new Map<string, Intl.DateTimeFormat>();
+
+/** Formats a time in the UI's locale and the gateway's time zone. */
+export function formatTime(atMs: number, options: Intl.DateTimeFormatOptions): string {
+  const key = JSON.stringify([i18next.language, options]);
+  const format = dateFormats.get(key) ?? new Intl.DateTimeFormat(locale(), options);
+  dateFormats.set(key, format);
+  return format.format(atMs);
 }
 
-export function formatDate(atMs: number): string {
-  return new Intl.DateTimeFormat(i18next.language, { dateStyle: 'medium' }).format(atMs);
+export const formatDateTime = (atMs: number): string =>
+  formatTime(atMs, { dateStyle: 'medium', timeStyle: 'medium' });
+
+export const formatDate = (atMs: number): string => formatTime(atMs, { dateStyle: 'medium' });
+
+/** An exact time, or only its date. */
+export function Time({ atMs, dateOnly = false }: { atMs: number; dateOnly?: boolean }) {
+  useTranslation(); // Re-render when the language changes.
+  return (
+    <time dateTime={new Date(atMs).toISOString()}>{(dateOnly ? formatDate : formatDateTime)(atMs)}</time>
+  );
 }
 
 function relative(atMs: number, nowMs: number): string {
   const distance = atMs - nowMs;
   if (Math.abs(distance) > RELATIVE_UNTIL_MS) return formatDate(atMs);
-  const format = new Intl.RelativeTimeFormat(i18next.language, { numeric: 'auto' });
+  const format = new Intl.RelativeTimeFormat(locale(), { numeric: 'auto' });
   for (const [unit, ms] of STEPS) {
     if (Math.abs(distance) >= ms) return format.format(Math.trunc(distance / ms), unit);
   }
@@ -56,7 +75,7 @@ export function RelativeTime({ atMs }: { atMs: number }) {
 export function formatBytes(bytes: number): string {
   const steps = ['byte', 'kilobyte', 'megabyte', 'gigabyte', 'terabyte'] as const;
   const step = Math.min(steps.length - 1, Math.max(0, Math.floor(Math.log2(Math.max(1, bytes)) / 10)));
-  return new Intl.NumberFormat(i18next.language, {
+  return new Intl.NumberFormat(locale(), {
     style: 'unit',
     unit: steps[step],
     unitDisplay: step === 0 ? 'long' : 'short', // The short form of a byte has no plural.
@@ -75,7 +94,7 @@ const DURATIONS: readonly [string, number][] = [
 export function formatDuration(us: number): string {
   const [unit, size] = DURATIONS.find(([, one]) => us >= one) ?? (['millisecond', 1_000] as const);
   const value = us / size;
-  return new Intl.NumberFormat(i18next.language, {
+  return new Intl.NumberFormat(locale(), {
     style: 'unit',
     unit,
     unitDisplay: 'short',
@@ -83,8 +102,7 @@ export function formatDuration(us: number): string {
   }).format(value);
 }
 
-export const formatNumber = (value: number | string): string =>
-  Number(value).toLocaleString(i18next.language);
+export const formatNumber = (value: number | string): string => Number(value).toLocaleString(locale());
 
 /** The time at the right-hand end of a list row. */
 export function RowTime({ atMs }: { atMs: number }) {

@@ -1,4 +1,5 @@
 /** Searches, filters and sorts the rows of a list, and fetches and formats them for export as CSV. */
+import type { ReactNode } from 'react';
 
 export type Cell = string | number | null;
 
@@ -13,6 +14,14 @@ export interface Column<Row> {
   readonly filter?: boolean;
   /** The column's sort key, for lists that the server sorts. */
   readonly order?: string;
+  /** The cell's content, if it is more than the value. */
+  render?(row: Row): ReactNode;
+  /** The column is only searched, filtered and exported. */
+  readonly hidden?: boolean;
+  /** Text wraps unless it is kept on one line, cut off with an ellipsis, or aligned as a number. */
+  readonly fit?: 'nowrap' | 'truncate' | 'number';
+  /** A CSS width, such as `30%`. */
+  readonly width?: string;
 }
 
 /** The rows of one export file. */
@@ -64,18 +73,21 @@ export function applyView<Row>(
 
 /**
  * RFC 4180, with a byte order mark so that Excel detects UTF-8. Text that a spreadsheet would run as a formula is
- * prefixed with `'`.
+ * prefixed with `'`. Where the locale has a decimal comma, Excel expects semicolons between fields.
  */
-export function toCsv<Row>(rows: readonly Row[], columns: readonly Column<Row>[]): string {
+export function toCsv<Row>(rows: readonly Row[], columns: readonly Column<Row>[], locale: string): string {
+  const hasDecimalComma = (0.5).toLocaleString(locale).includes(',');
+  const separator = hasDecimalComma || locale.endsWith('-CH') ? ';' : ',';
+  const number = (text: string): string => (hasDecimalComma ? text.replace(/^(-?\d+)\./, '$1,') : text);
   const quoted = (text: string): string =>
     `"${text.replace(/^(?=\s*[=+\-@]|[\t\r])/, "'").replaceAll('"', '""')}"`;
   const cell = (column: Column<Row>, row: Row): string =>
-    typeof column.value(row) === 'number' ? textOf(column, row) : quoted(textOf(column, row));
+    typeof column.value(row) === 'number' ? number(textOf(column, row)) : quoted(textOf(column, row));
   const lines = [
     columns.map(({ label }) => quoted(label)),
     ...rows.map((row) => columns.map((c) => cell(c, row))),
   ];
-  return `\uFEFF${lines.map((cells) => `${cells.join(',')}\r\n`).join('')}`;
+  return `\uFEFF${lines.map((cells) => `${cells.join(separator)}\r\n`).join('')}`;
 }
 
 const PAGE_ROWS = 2_000; // The server's maximum page size.

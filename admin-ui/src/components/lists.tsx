@@ -1,4 +1,4 @@
-/** Lists with search, sorting, paging and export: `RowList` works in the browser, `PagedList` on the server. */
+/** Tables with search, sorting, paging and export: `DataTable` works in the browser, `PagedTable` on the server. */
 import { Box, Group, Pagination, Stack } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconSearchOff } from '@tabler/icons-react';
@@ -7,15 +7,217 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from './buttons.tsx';
 import { ExportButton } from './export-button.tsx';
-import { SearchField, SelectField, SortSelect } from './fields.tsx';
+import { type FieldProps, SearchField, SelectField, SortSelect } from './fields.tsx';
 import { EmptyState, Surface } from './layout.tsx';
 import { applyView, type Column, fetchAllPages, type ListView, textOf } from './list-view.ts';
 import { QueryResult } from './query-result.tsx';
+import { Table, type TableProps } from './table.tsx';
 import { Caption, Hint } from './text.tsx';
 
-const PAGE_ROWS = 25;
+const PAGE_ROWS = 50;
 const SHORT_LIST_ROWS_MAX = 7; // As many as fit on a phone screen.
+const DEBOUNCE_MS = 250;
 const DEFAULT_VIEW: ListView = { search: '', filters: {}, order: '' };
+
+interface FrameProps {
+  /** A heading above the table. */
+  readonly title?: string;
+  /** Shown to the right of the heading. */
+  readonly aside?: ReactNode;
+  /** Further filters or buttons beside the search field. */
+  readonly toolbar?: ReactNode;
+  /** Shown if there are no rows and no search is active. */
+  readonly empty?: ReactNode;
+}
+
+interface DataTableProps<Row> extends TableProps<Row>, FrameProps {
+  /** The table is part of another surface. */
+  readonly bare?: boolean;
+  /** The order of the rows has a meaning, so they cannot be sorted. */
+  readonly ordered?: boolean;
+  /** If `rows` is only part of the data, a sentence that says which part it is and where to find the rest. */
+  readonly truncationNote?: string | false;
+}
+
+/** A table whose rows are all in the browser. A short one has no search or filter fields. */
+export function DataTable<Row>(props: DataTableProps<Row>) {
+  const { name, rows, title, aside, toolbar, empty, bare, ordered, truncationNote } = props;
+  const [view, setView] = useState(DEFAULT_VIEW);
+  const [requestedPage, setPage] = useState(0);
+  const columns = props.columns.map((column, index) => ({ ...column, order: String(index) }));
+  const isFiltered = view.search !== '' || Object.keys(view.filters).length > 0;
+  const hasFields = isFiltered || rows.length > SHORT_LIST_ROWS_MAX;
+  const matching = applyView(rows, columns, view);
+  const page = Math.max(0, Math.min(requestedPage, Math.ceil(matching.length / PAGE_ROWS) - 1));
+  const onView = (change: Partial<ListView>): void => {
+    setView({ ...view, ...change });
+    setPage(0);
+  };
+  const content = (
+    <>
+      {(hasFields || toolbar) && (
+        <div className="sg-table-bar">
+          {hasFields && <ViewFields {...{ rows, columns, view, onView }} />}
+          {toolbar}
+        </div>
+      )}
+      <Table
+        {...props}
+        columns={columns}
+        rows={matching.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS)}
+        order={view.order}
+        onOrder={ordered || rows.length < 2 ? undefined : (order) => onView({ order })}
+      />
+      {matching.length === 0 && (isFiltered ? <NoResults /> : empty)}
+      {matching.length > 0 && rows.length > 1 && (
+        <div className="sg-table-bar">
+          <Pager page={page} total={matching.length} pageRows={PAGE_ROWS} onPage={setPage} />
+          <ExportButton
+            name={name}
+            columns={columns}
+            rows={() => ({ rows: matching, gaps: truncationNote ? [truncationNote] : [] })}
+          />
+        </div>
+      )}
+      {truncationNote && <Caption className="sg-table-bar">{truncationNote}</Caption>}
+    </>
+  );
+  if (bare) return content;
+  return (
+    <Surface title={title} aside={aside} flush>
+      {content}
+    </Surface>
+  );
+}
+
+interface ViewFieldsProps<Row> extends Pick<TableProps<Row>, 'rows' | 'columns'> {
+  readonly view: ListView;
+  onView(change: Partial<ListView>): void;
+}
+
+function ViewFields<Row>({ rows, columns, view, onView }: ViewFieldsProps<Row>) {
+  const valuesOf = (column: Column<Row>): string[] =>
+    [...new Set([...rows.map((row) => textOf(column, row)), view.filters[column.label] ?? ''])]
+      .filter(Boolean)
+      .sort();
+  const filter = (label: string, value: string): void => {
+    const { [label]: _, ...others } = view.filters;
+    onView({ filters: value === '' ? others : { ...others, [label]: value } });
+  };
+  return (
+    <>
+      <TableSearch value={view.search} onChange={(search) => onView({ search })} />
+      {columns
+        .filter((column) => column.filter)
+        .map((column) => (
+          <TableFilter
+            key={column.label}
+            label={column.label}
+            choices={valuesOf(column).map((value) => ({ value, label: value }))}
+            value={view.filters[column.label] ?? ''}
+            onChange={(choice) => filter(column.label, choice)}
+          />
+        ))}
+    </>
+  );
+}
+
+/** The search field in a table's toolbar. */
+export function TableSearch({ placeholder, ...field }: FieldProps<string> & { placeholder?: string }) {
+  const { t } = useTranslation();
+  return (
+    <SearchField
+      {...field}
+      size="xs"
+      flex="1 1 200px"
+      maw={420}
+      label={undefined}
+      aria-label={t('search')}
+      placeholder={placeholder ?? t('search')}
+    />
+  );
+}
+
+interface TableFilterProps extends FieldProps<string> {
+  readonly label: string;
+  readonly choices: readonly { readonly value: string; readonly label: string }[];
+}
+
+/** A filter in a table's toolbar. The empty value stands for all rows. */
+export function TableFilter({ label, choices, ...field }: TableFilterProps) {
+  const { t } = useTranslation();
+  const data = [{ value: '', label: t('list.all') }, ...choices].map((choice) => ({
+    value: choice.value,
+    label: `${label}: ${choice.label}`,
+  }));
+  return <SelectField {...field} size="xs" maw={240} aria-label={label} data={data} />;
+}
+
+export function NoResults() {
+  const { t } = useTranslation();
+  return (
+    <EmptyState icon={<IconSearchOff />} title={t('nothingFound.title')}>
+      {t('list.nothingFits')}
+    </EmptyState>
+  );
+}
+
+interface PagedTableProps<Row> extends Omit<TableProps<Row>, 'rows'>, FrameProps {
+  readonly placeholder: string;
+  readonly initialSearch?: string | undefined;
+  /** The query key prefix, including the values of any filters in `toolbar`. The search, order and page are appended. */
+  readonly queryKey: readonly unknown[];
+  fetchPage(request: { search: string; page: number; pageRows: number; order?: string }): Promise<{
+    readonly rows: readonly Row[];
+    readonly total: number;
+  }>;
+}
+
+/** A long table that the server searches, sorts and paginates. Columns with an `order` can be sorted. */
+export function PagedTable<Row>(props: PagedTableProps<Row>) {
+  const [searchInput, setSearchInput] = useState(props.initialSearch ?? '');
+  const [search] = useDebouncedValue(searchInput, DEBOUNCE_MS);
+  const [order, setOrder] = useState('');
+  const criteria = { search, ...(order !== '' && { order }) };
+  const criteriaKey = JSON.stringify([props.queryKey, criteria]);
+  const [paging, setPaging] = useState({ criteriaKey, page: 0 });
+  const page = paging.criteriaKey === criteriaKey ? paging.page : 0;
+  const setPage = (next: number): void => setPaging({ criteriaKey, page: next });
+  const query = useQuery({
+    queryKey: [...props.queryKey, search, order, page],
+    queryFn: () => props.fetchPage({ ...criteria, page, pageRows: PAGE_ROWS }),
+    placeholderData: keepPreviousData,
+  });
+  if (paging.criteriaKey !== criteriaKey) setPage(0);
+  // Go back a page if the last row of the last page was removed.
+  else if (page > 0 && !query.isPlaceholderData && query.data?.rows.length === 0) setPage(page - 1);
+  return (
+    <Surface title={props.title} aside={props.aside} flush>
+      <div className="sg-table-bar">
+        <TableSearch placeholder={props.placeholder} value={searchInput} onChange={setSearchInput} />
+        {props.toolbar}
+      </div>
+      <QueryResult query={query}>
+        {({ rows, total }) => (
+          <>
+            <Table {...props} rows={rows} order={order} onOrder={setOrder} />
+            {total === 0 && (search === '' ? (props.empty ?? <NoResults />) : <NoResults />)}
+            {total > 0 && (
+              <div className="sg-table-bar">
+                <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
+                <ExportButton
+                  name={props.name}
+                  columns={props.columns}
+                  rows={() => fetchAllPages((part) => props.fetchPage({ ...criteria, ...part }))}
+                />
+              </div>
+            )}
+          </>
+        )}
+      </QueryResult>
+    </Surface>
+  );
+}
 
 interface RowListProps<Row> {
   /** The translated name of the list, also used for the export file. */
@@ -129,8 +331,6 @@ function ListFields<Row>({ rows, columns, view, onView }: ListFieldsProps<Row>) 
     </Group>
   );
 }
-
-const DEBOUNCE_MS = 250;
 
 interface PagedListProps<Row> {
   readonly title: string;

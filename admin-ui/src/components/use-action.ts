@@ -13,9 +13,14 @@ export interface ActionEffects {
   readonly invalidates?: readonly QueryKey[];
 }
 
+interface Callbacks<Result> {
+  onSuccess?(result: Result): unknown;
+  onError?(error: unknown): void;
+}
+
 export function useAction<Result, Input = void>(
   run: (input: Input) => Result | Promise<Result>,
-  { success, invalidates = [], onSuccess }: ActionEffects & { onSuccess?(result: Result): unknown } = {},
+  { success, invalidates = [], onSuccess, onError }: ActionEffects & Callbacks<Result> = {},
 ) {
   return useMutation({
     async mutationFn(input: Input) {
@@ -25,6 +30,7 @@ export function useAction<Result, Input = void>(
       return result;
     },
     onSuccess,
+    onError,
     gcTime: 0, // Inputs and results may hold secrets, so they must not outlive the component.
   });
 }

@@ -1,6 +1,7 @@
 /** Form state: Mantine's `useForm`, with input bindings that the compiler checks against the form's values. */
 import { type UseFormReturnType, useForm as useMantineForm } from '@mantine/form';
 import type { ChangeEvent } from 'react';
+import { isApiError } from '../api/client.ts';
 
 /** The name of a value, or `parent.child` for one that is nested. */
 type Path<Values> = Values extends unknown
@@ -26,29 +27,51 @@ type TextChange = ChangeEvent<HTMLInputElement | HTMLTextAreaElement | HTMLSelec
 export interface Form<Values extends object>
   extends Pick<UseFormReturnType<Values>, 'values' | 'setValues' | 'reset' | 'onSubmit'> {
   /** Props that bind an input to a value. */
-  field<At extends Path<Values>>(path: At): { value: ValueAt<Values, At>; onChange: OnChange };
+  field<At extends Path<Values>>(
+    path: At,
+  ): { value: ValueAt<Values, At>; onChange: OnChange; error?: string };
   /** Props for a text input or native select whose text is converted on each change. Null is shown as empty. */
   parsed<At extends Path<Values>>(
     path: At,
     parse: (text: string) => ValueAt<Values, At>,
-  ): { value: string; onChange(event: TextChange): void };
+  ): { value: string; onChange(event: TextChange): void; error?: string };
   /** Props that bind a checkbox or switch to a value. */
   checkbox(path: Path<Values>): { checked: boolean; onChange: OnChange };
+  /** Shows each problem at its field until that is edited, and focuses the first. Returns whether there were none. */
+  check(problems: Partial<Record<Path<Values>, string | false | null | undefined>>): boolean;
+  /** Shows the gateway's validation errors at the fields of the same name. */
+  showError(error: unknown): void;
 }
 
 /** `onEdit` runs after every change, for example to discard a result that no longer matches the input. */
 export function useForm<Values extends object>(initialValues: Values, onEdit?: () => void): Form<Values> {
   const form = useMantineForm<Values>({ initialValues, onValuesChange: onEdit });
   const field = (path: string) => {
-    const { value, onChange } = form.getInputProps(path);
-    return { value, onChange };
+    const { value, onChange, error } = form.getInputProps(path);
+    return { value, onChange, ...(error && { error }) };
+  };
+  const check = (problems: object): boolean => {
+    const found = Object.entries(problems).filter(([, problem]) => problem);
+    form.setErrors(Object.fromEntries(found));
+    if (found.length > 0)
+      requestAnimationFrame(() => document.querySelector<HTMLElement>('[aria-invalid=true]')?.focus());
+    return found.length === 0;
   };
   return {
     ...form,
     field,
+    check,
+    showError(error) {
+      const invalid = (isApiError(error) && error.data?.invalid) || [];
+      check(Object.fromEntries(invalid.map(({ field: path, message }) => [path, message])));
+    },
     parsed(path, parse) {
-      const { value, onChange } = field(path);
-      return { value: String(value ?? ''), onChange: (event) => onChange(parse(event.currentTarget.value)) };
+      const { value, onChange, ...rest } = field(path);
+      return {
+        ...rest,
+        value: String(value ?? ''),
+        onChange: (event) => onChange(parse(event.currentTarget.value)),
+      };
     },
     checkbox(path) {
       const { value, onChange } = field(path);

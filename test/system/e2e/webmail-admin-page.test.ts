@@ -97,7 +97,9 @@ describe('the webmail page', () => {
     await stage.accessible('add a webmail server');
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('add a webmail server');
-    const hidden = await dialog.evaluate((one) => one.scrollWidth - one.clientWidth);
+    const hidden = await dialog.evaluate(
+      (one: { scrollWidth: number; clientWidth: number }) => one.scrollWidth - one.clientWidth,
+    );
     assert.ok(hidden <= 0, `${hidden} px of the dialog are not seen`);
     await stage.shot('webmail-add-phone');
     await page.setViewportSize(DESK);

@@ -45,11 +45,26 @@ describe('a list', () => {
   });
 
   it('is exported so that a spreadsheet reads each cell literally and executes none', () => {
-    assert.deepEqual(parse(toCsv(rows, columns), { bom: true }), [
+    assert.deepEqual(parse(toCsv(rows, columns, 'en-GB'), { bom: true }), [
       ['Name', 'Site', 'Time'],
       ['printer 10', 'Köln', '1970-01-01T00:00:03.000Z'],
       ['printer 9', 'Gouda', ''],
       [`'=HYPERLINK("x"), or\nso`, 'Köln', '1970-01-01T00:00:01.000Z'],
+    ]);
+  });
+
+  it('is exported with the separators that Excel expects in the locale', () => {
+    const share: Column<number>[] = [
+      { label: 'Share', value: (row) => row },
+      { label: 'Time', value: () => 0, isTime: true },
+    ];
+    const line = (locale: string) => toCsv([0.5], share, locale).split('\r\n')[1]?.slice(0, 8);
+    assert.deepEqual(['en-US', 'de-DE', 'nl-NL', 'en-DE', 'de-CH'].map(line), [
+      '0.5,1970',
+      '0,5;1970',
+      '0,5;1970',
+      '0,5;1970',
+      '0.5;1970',
     ]);
   });
 });

@@ -1,0 +1,186 @@
+/**
+ * The table that every list uses: sortable headers, row selection and row actions. In a narrow container each row folds
+ * into a card. It shows the rows that it is given; lists.tsx adds search, paging and export.
+ */
+import { IconArrowDown, IconArrowUp } from '@tabler/icons-react';
+import { type MouseEvent, type ReactNode, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { SubtleButton } from './buttons.tsx';
+import { formatNumber, Time } from './format.tsx';
+import { type Column, textOf } from './list-view.ts';
+import './table.css';
+
+export interface TableProps<Row> {
+  /** The translated name of the table, for screen readers and the export file. */
+  readonly name: string;
+  readonly rows: readonly Row[];
+  readonly columns: readonly Column<Row>[];
+  rowKey(row: Row): string;
+  /** Names a row for screen readers. Defaults to the text of the first column. */
+  rowLabel?(row: Row): string;
+  /** Makes rows clickable. The first column becomes the button for keyboard users, so it must not contain a link. */
+  onOpen?(row: Row): void;
+  /** The key of the row whose details are open. */
+  readonly openKey?: string | undefined;
+  /** The buttons or the `RowMenu` at the end of a row. */
+  rowActions?(row: Row): ReactNode;
+  /**
+   * Enables selection and renders the buttons that act on it. Only rows on display count as selected. It stays mounted
+   * while `selected` is empty, so that an open dialog outlives the rows that it removes.
+   */
+  readonly bulkActions?: ((selected: readonly Row[], clear: () => void) => ReactNode) | false | undefined;
+  isSelectable?(row: Row): boolean;
+}
+
+interface Sorting {
+  /** A column's `order`, prefixed with `-` for descending. Empty for the default order. */
+  readonly order?: string;
+  onOrder?(order: string): void;
+}
+
+export function Table<Row>(props: TableProps<Row> & Sorting) {
+  const { name, rows, rowKey, onOpen, rowActions, bulkActions, isSelectable = () => true } = props;
+  const { t } = useTranslation();
+  const [keys, setKeys] = useState<ReadonlySet<string>>(new Set());
+  const columns = props.columns.filter(({ hidden }) => !hidden);
+  const selectable = bulkActions ? rows.filter(isSelectable) : [];
+  const selected = selectable.filter((row) => keys.has(rowKey(row)));
+  const select = (chosen: readonly Row[]): void => setKeys(new Set(chosen.map(rowKey)));
+  const labelOf = (row: Row): string => props.rowLabel?.(row) ?? (columns[0] ? textOf(columns[0], row) : '');
+  return (
+    <div className="sg-table">
+      <table aria-label={name} hidden={rows.length === 0}>
+        <thead>
+          <tr>
+            {bulkActions && (
+              <th className="sg-select">
+                <SelectBox
+                  label={t('list.selectAll')}
+                  checked={selected.length > 0 && selected.length === selectable.length}
+                  mixed={selected.length > 0 && selected.length < selectable.length}
+                  onChange={(checked) => select(checked ? selectable : [])}
+                />
+              </th>
+            )}
+            {columns.map((column) => (
+              <Heading key={column.label} column={column} order={props.order} onOrder={props.onOrder} />
+            ))}
+            {rowActions && (
+              <th>
+                <span className="sg-unseen">{t('list.actions')}</span>
+              </th>
+            )}
+          </tr>
+        </thead>
+        <tbody>
+          {rows.map((row) => (
+            <tr
+              key={rowKey(row)}
+              data-opens={onOpen && true}
+              data-marked={rowKey(row) === props.openKey || selected.includes(row) || undefined}
+              onClick={(event) => isPlainClick(event) && onOpen?.(row)}
+            >
+              {bulkActions && (
+                <td className="sg-select">
+                  {isSelectable(row) && (
+                    <SelectBox
+                      label={t('list.select', { name: labelOf(row) })}
+                      checked={selected.includes(row)}
+                      onChange={(checked) =>
+                        select(checked ? [...selected, row] : selected.filter((other) => other !== row))
+                      }
+                    />
+                  )}
+                </td>
+              )}
+              {columns.map((column, index) => (
+                <td
+                  key={column.label}
+                  data-label={column.label}
+                  data-fit={column.fit ?? (column.isTime && 'nowrap')}
+                  style={column.width ? { width: column.width } : undefined}
+                  title={column.fit === 'truncate' ? textOf(column, row) : undefined}
+                >
+                  <div>
+                    {onOpen && index === 0 ? (
+                      <button type="button" className="sg-opener" onClick={() => onOpen(row)}>
+                        {contentOf(column, row) ?? labelOf(row)}
+                      </button>
+                    ) : (
+                      contentOf(column, row)
+                    )}
+                  </div>
+                </td>
+              ))}
+              {rowActions && (
+                <td className="sg-actions">
+                  <div>{rowActions(row)}</div>
+                </td>
+              )}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {bulkActions && (
+        <section className="sg-bulk" aria-label={t('list.selection')} hidden={selected.length === 0}>
+          <span role="status">{t('list.selected', { count: selected.length })}</span>
+          {bulkActions(selected, () => select([]))}
+          <SubtleButton onClick={() => select([])}>{t('list.clearSelection')}</SubtleButton>
+        </section>
+      )}
+    </div>
+  );
+}
+
+function contentOf<Row>(column: Column<Row>, row: Row): ReactNode {
+  if (column.render) return column.render(row);
+  const value = column.value(row);
+  if (typeof value !== 'number') return value || null;
+  return column.isTime ? <Time atMs={value} /> : formatNumber(value);
+}
+
+/** False for a click on a control, in a menu or dialog that the row opened, or at the end of a text selection. */
+function isPlainClick({ currentTarget, target }: MouseEvent): boolean {
+  if (!(target instanceof Element) || !currentTarget.contains(target)) return false;
+  return !target.closest('a, button, input, label, select') && getSelection()?.isCollapsed !== false;
+}
+
+/** Successive clicks sort ascending, descending, and in the default order. */
+function Heading<Row>({ column, order = '', onOrder }: { column: Column<Row> } & Sorting) {
+  const { label, order: key, fit } = column;
+  if (key === undefined || !onOrder) return <th data-fit={fit}>{label}</th>;
+  const direction = order === key ? 'ascending' : order === `-${key}` ? 'descending' : undefined;
+  const next = direction === 'ascending' ? `-${key}` : direction === 'descending' ? '' : key;
+  const Arrow = direction === 'descending' ? IconArrowDown : IconArrowUp;
+  return (
+    <th aria-sort={direction} data-fit={fit}>
+      <button type="button" onClick={() => onOrder(next)}>
+        {label}
+        <Arrow size={14} aria-hidden />
+      </button>
+    </th>
+  );
+}
+
+interface SelectBoxProps {
+  readonly label: string;
+  readonly checked: boolean;
+  readonly mixed?: boolean;
+  onChange(checked: boolean): void;
+}
+
+function SelectBox({ label, checked, mixed = false, onChange }: SelectBoxProps) {
+  return (
+    <label>
+      <input
+        type="checkbox"
+        checked={checked}
+        ref={(input) => {
+          if (input) input.indeterminate = mixed;
+        }}
+        onChange={({ currentTarget }) => onChange(currentTarget.checked)}
+      />
+      <span className="sg-unseen">{label}</span>
+    </label>
+  );
+}
