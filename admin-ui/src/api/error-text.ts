@@ -12,6 +12,10 @@ export function errorText(error: unknown, t: TFunction): string {
   if (!data) return t('error.network');
   if (data.refusal) return t(`refusal.${data.refusal}`, { detail: error.message });
   if (data.invalid) {
+    const [limit] = data.invalid.flatMap(
+      ({ message }) => /^the file is larger than (.+)$/.exec(message)?.[1] ?? [],
+    );
+    if (limit) return t('error.fileTooLarge', { detail: limit });
     const fields = data.invalid.map((issue) => `${t(`field.${issue.field}`, issue.field)}: ${issue.message}`);
     return t('error.invalid', { fields: fields.join('; ') });
   }

@@ -1,8 +1,10 @@
 /** Downloads and reads files, converting from and to the base64 that the API uses. */
 import type { api } from '../api/client.ts';
+import { TextError } from '../api/error-text.ts';
 
 type Exported = Awaited<ReturnType<typeof api.certificates.export.query>>;
 
+const FILE_BYTES_MAX = 10 * 1024 * 1024; // The server's limit for any file. It reports lower limits itself.
 const CHUNK_CHARS = 0x8000; // Stays below the limit on the number of function arguments.
 
 export function saveFile({ fileName, mediaType, base64 }: Exported): void {
@@ -24,7 +26,19 @@ export async function gzipAsBase64(file: File): Promise<string> {
   return fileAsBase64(await new Response(file.stream().pipeThrough(new CompressionStream('gzip'))).blob());
 }
 
+/** The server drops the connection on a much larger request, which would look like a network error. */
+export function requireUploadable(...files: readonly Blob[]): void {
+  if (files.reduce((sum, { size }) => sum + size, 0) > FILE_BYTES_MAX)
+    throw new TextError('error.fileTooLarge', { cause: '10 MB' });
+}
+
+export async function fileAsText(file: Blob): Promise<string> {
+  requireUploadable(file);
+  return file.text();
+}
+
 export async function fileAsBase64(file: Blob): Promise<string> {
+  requireUploadable(file);
   const bytes = new Uint8Array(await file.arrayBuffer());
   let text = '';
   for (let at = 0; at < bytes.length; at += CHUNK_CHARS) {

@@ -14,8 +14,10 @@ import type { AdminRouter } from '#node/admin/server/admin-router.ts';
 import type { InvalidField } from '#node/admin/server/api/invalid-field.ts';
 import {
   AT_HEADER,
+  BODY_BYTES_MAX,
   CODE_HEADER,
   REQUEST_HEADER,
+  REQUEST_TOO_LARGE,
   SYSTEM_USER_HEADER,
 } from '#node/admin/server/api/request-guard.ts';
 import { isWitness } from '#node/cluster/membership/cluster-file.ts';
@@ -102,6 +104,8 @@ export function adminClient(
   const call = <T>(method: 'GET' | 'POST', path: string, input: unknown): Promise<T> =>
     new Promise((resolve, reject) => {
       const body = method === 'POST' ? JSON.stringify(input) : null;
+      // The gateway would close the connection mid-request, which looks as if it were not running.
+      if (Buffer.byteLength(body ?? '') > BODY_BYTES_MAX) return reject(new CommandFailed(REQUEST_TOO_LARGE));
       const headers = {
         [REQUEST_HEADER]: 'cli',
         ...(user === null ? {} : { [SYSTEM_USER_HEADER]: user.replace(/[^ -~]/g, '?') }),

@@ -7,6 +7,7 @@
 
 import { X509Certificate as NodeCertificate } from 'node:crypto';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { isImported } from '#domain/pki/keys/key-record.ts';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
 import { SHARING_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -37,6 +38,8 @@ export interface ExpiryRow {
   readonly endsAtMs: number;
   /** When its validity began. Only for TLS server certificates and those ordered from an external CA. */
   readonly beginsAtMs?: number;
+  /** Set for a user's OpenPGP key that was imported, which the gateway cannot extend. */
+  readonly isImported?: true;
 }
 
 export interface ExpiryDeps extends Pick<ProcessContext, 'settings' | 'layout'> {
@@ -61,7 +64,7 @@ export function listExpiries(deps: ExpiryDeps, nowMs: number, partnersUntilMs: n
     .sort((a, b) => a.endsAtMs - b.endsAtMs);
 }
 
-function* userExpiries({ people, certificates, externalIssuing }: ReadModels): Iterable<ExpiryRow> {
+function* userExpiries({ people, certificates, externalIssuing, ownKeys }: ReadModels): Iterable<ExpiryRow> {
   for (const { address, smime, openPgp } of people.people()) {
     for (const id of new Set([smime?.signature.certificate, smime?.encryption.certificate])) {
       const known = id === undefined ? null : certificates.get(id);
@@ -75,7 +78,14 @@ function* userExpiries({ people, certificates, externalIssuing }: ReadModels): I
     }
     if (openPgp && openPgp.notAfter !== null) {
       const id = `openpgp/${openPgp.fingerprint}`;
-      yield { what: 'own-openpgp', id, name: address, endsAtMs: openPgp.notAfter };
+      const key = ownKeys.get(openPgp.keyId);
+      yield {
+        what: 'own-openpgp',
+        id,
+        name: address,
+        endsAtMs: openPgp.notAfter,
+        ...(key && isImported(key.facts) && { isImported: true }),
+      };
     }
   }
 }
@@ -119,11 +129,12 @@ const rowOf = ({ facts }: KnownCertificate, what: ExpiryRow['what'], name: strin
   endsAtMs: facts.notAfter,
 });
 
-function* caExpiries({ authorities }: ReadModels): Iterable<ExpiryRow> {
+function* caExpiries({ authorities, certificates }: ReadModels): Iterable<ExpiryRow> {
   const own = new Set<string>();
   for (const { facts, crl } of authorities.authorities()) {
     const { sha256, subject: name, notAfter } = facts;
     own.add(sha256);
+    if (certificates.get(sha256)?.status === 'revoked') continue;
     yield { what: 'own-authority', id: `smime/${sha256}`, name, endsAtMs: notAfter };
     if (crl) yield { what: 'own-list', id: null, name, endsAtMs: crl.nextUpdate };
   }
@@ -204,6 +215,18 @@ export function needingAction(rows: readonly ExpiryRow[], nowMs: number): Expiry
 /** CRLs last a week, so they always expire soon. That matters only once their renewal is overdue. */
 export function isRoutine({ what, endsAtMs }: Pick<ExpiryRow, 'what' | 'endsAtMs'>, nowMs: number): boolean {
   return what === 'own-list' && endsAtMs >= nowMs + (WARN_DAYS[what] ?? 0) * DAY_MS;
+}
+
+const OVERDUE_MS = 14 * DAY_MS; // Users' keys are renewed at least 30 days before they expire.
+const SELF_RENEWING: readonly ExpiryRow['what'][] = ['own-authority', 'own-list', 'own-server'];
+
+/** Whether the gateway renews the item, and that renewal is not overdue. */
+export function renewsItself(row: ExpiryRow, nowMs: number, isOrderedByAcme: boolean): boolean {
+  const { what, endsAtMs, beginsAtMs } = row;
+  if (what === 'own-certificate' || what === 'own-openpgp')
+    return !row.isImported && endsAtMs > nowMs + OVERDUE_MS;
+  const isOrdered = what === 'own-imported-certificate' ? beginsAtMs !== undefined : isOrderedByAcme;
+  return (isOrdered || SELF_RENEWING.includes(what)) && needingAction([row], nowMs).length === 0;
 }
 
 /** For the alert: the item that expires first, and how many there are. */

@@ -5,7 +5,7 @@ import { useMutation } from '@tanstack/react-query';
 import { type DragEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '../../api/client.ts';
-import { errorText, TextError } from '../../api/error-text.ts';
+import { errorText } from '../../api/error-text.ts';
 import { invalidate } from '../../api/query-client.ts';
 import type { ImportReport } from '../../api/types.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
@@ -162,8 +162,6 @@ function Dropzone({ busy, onFiles }: { busy: boolean; onFiles(files: readonly Fi
   );
 }
 
-const FILE_BYTES_MAX = 10 * 1024 * 1024; // The server's limit.
-
 interface ImportedFile {
   readonly file: File;
   readonly password: string;
@@ -191,7 +189,6 @@ function useImport() {
   ): Promise<void> {
     const { file, password } = entry;
     try {
-      if (file.size > FILE_BYTES_MAX) throw new TextError('import.tooBig');
       const report = await step({ fileName: file.name, base64: await fileAsBase64(file), password });
       updateFile({ ...entry, state: nextState, report, error: null });
     } catch (error) {

@@ -8,11 +8,10 @@ import { isDate } from '#domain/policy/local-time.ts';
 import { formatResult } from '#domain/policy/reasons.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
+import { FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { command, flag, need, option, UsageError } from '../core/command.ts';
 import { indent, type Lines, printable } from '../core/output.ts';
 import { decimal, defined, unchecked, valueType } from '../core/values.ts';
-
-const FILE_BYTES_MAX = 10 * 1024 * 1024; // The gateway's request size limit.
 
 export const organisation = option('NAME', "Use this organisation's rules instead of the common ones");
 

@@ -39,7 +39,7 @@ function findGiven({ field, value }: RejectedValue, given: readonly GivenValue[]
 /** `--days must be at most 730`. Never repeats the value, which may be a password. */
 export function describeInvalid(invalid: RejectedValue, given: readonly GivenValue[] = []): string {
   const { field, message, constraint } = invalid;
-  if (!constraint) return `${field}: ${message}`;
+  if (!constraint) return /base64$/i.test(field) ? message : `${field}: ${message}`;
   const { label = field || 'the input', type } = findGiven(invalid, given) ?? {};
   return `${label} ${requirement(constraint, type)}`;
 }

@@ -1,11 +1,12 @@
 /** Value types for arguments and options. */
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { ambiguousNumber } from '#domain/kernel/text/quantity.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { isDate } from '#domain/policy/local-time.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
+import { FILE_BYTES_MAX, fileTooLarge } from '#node/admin/server/api/file-input.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { readConfigText } from '#node/platform/config/written-text.ts';
@@ -121,7 +122,13 @@ export const outputFile = valueType('FILE', (path, label) => {
 /** Passwords are never passed on the command line, where other users of the machine could read them. */
 export const passwordFile = valueType('FILE', (path) => readPasswordFile(path));
 export const caFile = valueType('FILE', (path) => readCaFile(path));
-export const readBase64 = (path: string): string => readFileSync(path).toString('base64');
+
+export function readBase64(path: string): string {
+  if (statSync(path).size > FILE_BYTES_MAX)
+    throw new CommandFailed(`${path}: ${fileTooLarge(FILE_BYTES_MAX)}`);
+  return readFileSync(path).toString('base64');
+}
+
 export const base64File = valueType('FILE', (path) => ({ base64: readBase64(path) }));
 
 /** The content is validated by the gateway. */

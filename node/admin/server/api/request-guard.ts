@@ -21,6 +21,7 @@ export const SYSTEM_USER_HEADER = 'x-sealgate-system-user';
 
 export const ANONYMOUS_BODY_BYTES_MAX = 16 * 1024; // Enough for a sign-in.
 export const BODY_BYTES_MAX = 15 * 1024 * 1024; // A 10 MB file as base64, plus some overhead.
+export const REQUEST_TOO_LARGE = 'The file or other input is larger than 10 MB.';
 
 /** Returns null if the request may proceed. Otherwise the response has been sent. */
 export async function rejectForgedRequest(

@@ -1,8 +1,10 @@
 /** REST API errors (RFC 9457): a machine-readable code, a description and a remedy. */
+
 import { TRPCError } from '@trpc/server';
 import { getHTTPStatusCodeFromError } from '@trpc/server/http';
 import { z } from 'zod';
 import { AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
+import { REQUEST_TOO_LARGE } from '#node/admin/server/api/request-guard.ts';
 
 /** The HTTP status and remedy for each code. */
 const API_PROBLEMS = {
@@ -89,7 +91,7 @@ export function problemOf(error: unknown): ProblemBody {
   }
   // Errors from the HTTP server. Their messages may quote the body, so they are not passed on.
   const { statusCode } = error as { statusCode?: number };
-  if (statusCode === 413) return apiProblem('too-large', 'The request is too large.');
+  if (statusCode === 413) return apiProblem('too-large', REQUEST_TOO_LARGE);
   if (statusCode === 415) return apiProblem('not-json', 'The body is not marked as JSON.');
   if (statusCode === 400) return apiProblem('invalid-input', 'The body is not JSON.');
   return apiProblem('fault', 'The gateway encountered an internal error.');

@@ -5,7 +5,9 @@
  * Procedure calls never use cookies, so another site cannot make a browser call them. The token is checked before the
  * body is read.
  */
+
 import { STATUS_CODES } from 'node:http';
+import { finished } from 'node:stream/promises';
 import { TRPCError } from '@trpc/server';
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { AccessRules, Procedure } from '#node/admin/server/api/access-rules.ts';
@@ -61,7 +63,10 @@ export function serveRestApi(app: FastifyInstance, deps: RestDeps): void {
     api.addHook('onRequest', async (_request, reply) => {
       reply.header('cache-control', 'no-store');
     });
-    api.setErrorHandler((error: Error, request, reply) => sendProblem(error, request, reply, deps.log));
+    api.setErrorHandler(async (error: Error & { statusCode?: number }, request, reply) => {
+      if (error.statusCode === 413) await discardBody(request);
+      return sendProblem(error, request, reply, deps.log);
+    });
     api.get(`${API_ROOT}/openapi.json`, async (request, reply) => {
       if (request.headers.authorization !== undefined || !(await deps.isSignedIn(request)))
         await holderOf(request);
@@ -101,6 +106,13 @@ async function callProcedure(
   const { name, storesResponse } = procedure;
   const keyed = { token, key, actor: caller.actor, procedure: name, storesResponse, input };
   return deps.services.tokens.once(keyed, run);
+}
+
+const DISCARD_MS = 5_000;
+
+/** A client that is still sending when the connection closes sees a reset instead of the response. */
+async function discardBody({ raw }: FastifyRequest): Promise<void> {
+  await finished(raw.resume(), { signal: AbortSignal.timeout(DISCARD_MS) }).catch(() => {});
 }
 
 function sendProblem(error: Error, request: FastifyRequest, reply: FastifyReply, log: Log): FastifyReply {

@@ -7,6 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { IssuerRow } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { fileAsText } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { LongText } from '../../../components/text.tsx';
@@ -91,9 +92,9 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
     ...{ ...connection, user },
     ...Object.fromEntries(settings.map((setting) => [setting, values[setting].trim() || undefined])),
     contact: (isAcme && values.contact.trim()) || null,
-    ...(protocol === 'est' && identity && { identity: await identity.text() }),
+    ...(protocol === 'est' && identity && { identity: await fileAsText(identity) }),
     ...(password !== '' && { password }),
-    trust: file ? await file.text() : (row?.trust ?? null),
+    trust: file ? await fileAsText(file) : (row?.trust ?? null),
   });
   const test = useMutation({
     mutationFn: async () => api.issuers.test.mutate(await input()),

@@ -1,4 +1,5 @@
 /** The setup steps at the provider: a certificate and a script for Exchange Online, or settings for Google Workspace. */
+
 import {
   Button,
   Code,
@@ -15,6 +16,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { actionProps, CopyTextButton } from '../../../components/buttons.tsx';
+import { fileAsText } from '../../../components/files.ts';
 import { formatDate } from '../../../components/format.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { BodyText, Fact, Hint, LongText } from '../../../components/text.tsx';
@@ -71,7 +73,7 @@ export function CertificateStep({ number, server: { name, certificate } }: StepP
   const { t } = useTranslation();
   const can = useCan();
   const set = useAction(
-    async (file: File) => api.cloud.setCertificate.mutate({ name, pem: await file.text() }),
+    async (file: File) => api.cloud.setCertificate.mutate({ name, pem: await fileAsText(file) }),
     { invalidates: [CLOUD_KEY] },
   );
   return (

@@ -8,7 +8,7 @@ import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { RadioGroupField } from '../../../components/fields.tsx';
-import { fileAsBase64 } from '../../../components/files.ts';
+import { fileAsBase64, requireUploadable } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../../components/format.tsx';
 import { Card, PageHeader } from '../../../components/layout.tsx';
@@ -258,6 +258,7 @@ function UploadDialog(props: DialogProps) {
   const { chosen, password, otherName } = form.values;
   const scope = useNewScope(props.row);
   const upload = async (reason: string): Promise<void> => {
+    requireUploadable(...chosen);
     const files = await Promise.all(chosen.map(async (file) => ({ base64: await fileAsBase64(file) })));
     await api.serverCertificates.upload.mutate({
       server: props.row.server,

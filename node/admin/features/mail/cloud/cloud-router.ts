@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { TOKEN_USES } from '#domain/mail/cloud/cloud-server.ts';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
+import { textFileInput } from '#node/admin/server/api/file-input.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorOf,
@@ -15,7 +16,7 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 
-const PEM_CHARS_MAX = 100_000; // A chain of a few certificates and a key.
+const PEM_BYTES_MAX = 100 * 1024; // A chain of a few certificates and a key.
 
 const name = line(40);
 const secretWordInput = z.strictObject({ name, use: z.enum(TOKEN_USES), reason });
@@ -45,7 +46,7 @@ export const cloudRouter = router({
     .mutation(forwardTo((services) => services.cloud.dropOldWord)),
 
   setCertificate: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ name, pem: z.string().max(PEM_CHARS_MAX), reason: optionalReason }))
+    .input(z.strictObject({ name, pem: textFileInput(PEM_BYTES_MAX), reason: optionalReason }))
     .mutation(forwardTo((services) => services.cloud.setCertificate)),
 
   switchReturn: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })

@@ -1,9 +1,10 @@
 /** Procedures for alert channels and the alert history. Active alerts are in `status.overview`. */
+
 import { z } from 'zod';
+import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
 const SECRET_CHARS_MIN = 24; // Still 100 bits after a `whsec_` prefix.
-const FILE_BASE64_MAX = 500_000; // A few certificates.
 
 const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,39}$/, 'up to 40 lower-case letters, digits and hyphens');
 
@@ -20,7 +21,7 @@ export const alertsRouter = router({
         target: line(1000).min(1).optional(),
         secret: line(200).min(SECRET_CHARS_MIN, `${SECRET_CHARS_MIN} characters or more`).optional(),
         trusted: z
-          .strictObject({ base64: z.base64().max(FILE_BASE64_MAX) })
+          .strictObject({ base64: base64Input(SMALL_FILE_BYTES_MAX) })
           .nullable()
           .optional(),
         least: z.enum(['amber', 'red']).default('amber'),

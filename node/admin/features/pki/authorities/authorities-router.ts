@@ -1,12 +1,13 @@
 /** Procedures for our own CAs. */
+
 import { z } from 'zod';
+import { base64Input, MB } from '#node/admin/server/api/file-input.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
-const FILE_BASE64_MAX = 1024 * 1024; // A key with its chain is below 20 KB.
 const KEY_PASSWORD_CHARS_MIN = 12; // It protects the root key for many years.
 
 const keyFile = z.strictObject({
-  base64: z.base64().max(FILE_BASE64_MAX),
+  base64: base64Input(MB),
   password: z.string().min(1).max(1024),
   reason,
 });
@@ -86,7 +87,7 @@ export const authoritiesRouter = router({
     .mutation(forwardTo((services) => services.authorities.dropRequest)),
 
   installAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ base64: z.base64().max(FILE_BASE64_MAX), reason }))
+    .input(z.strictObject({ base64: base64Input(MB), reason }))
     .mutation(({ ctx, input }) => {
       const bytes = Buffer.from(input.base64, 'base64');
       return ctx.services.authorities.installAuthority({ bytes }, actorOf(ctx, input.reason));

@@ -1,9 +1,13 @@
 /** Procedures for external CAs that issue our users' certificates automatically. */
+
 import { z } from 'zod';
 import { ISSUER_PROTOCOLS } from '#domain/pki/certificates/external-issuers.ts';
+import { textFileInput } from '#node/admin/server/api/file-input.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { readAuthorities } from './authorities-router.ts';
 import { scope } from './issuance-router.ts';
+
+const PEM_BYTES_MAX = 100 * 1024;
 
 const domain = line(253).min(1);
 
@@ -23,8 +27,8 @@ const settings = {
   user: line(200).min(1).nullable().default(null),
   password: z.string().min(1).max(500).optional(),
   contact: line(320).min(3).nullable().default(null),
-  identity: z.string().max(100_000).nullish(),
-  trust: z.string().max(100_000).nullable().default(null),
+  identity: textFileInput(PEM_BYTES_MAX).nullish(),
+  trust: textFileInput(PEM_BYTES_MAX).nullable().default(null),
   product: line(100).min(1).optional(),
   organisationId: line(100).min(1).optional(),
   fingerprint: line(200).min(1).optional(),

@@ -14,11 +14,14 @@ import type { CertificateRow, Conflict } from './certificates-types.ts';
 import { fingerprintIn, ownAuthorities } from './known-certificates.ts';
 
 /** A list entry with its sort fields. */
-type Entry = { readonly address: string; readonly notAfterMs: number | null } & (
-  | { readonly certificate: KnownCertificate }
-  | { readonly partnerKey: KnownPartnerKey }
-  | { readonly ownKey: OwnKey }
-);
+type Entry = Pick<CertificateRow, 'kind' | 'technology' | 'notAfterMs'> & {
+  readonly address: string;
+  readonly issuer?: string;
+} & (
+    | { readonly certificate: KnownCertificate }
+    | { readonly partnerKey: KnownPartnerKey }
+    | { readonly ownKey: OwnKey }
+  );
 
 export interface CertificateListRequest extends PageRequest {
   readonly kind: CertificateRow['kind'] | null;
@@ -32,6 +35,9 @@ export async function listCertificates(
 ): Promise<Page<CertificateRow>> {
   const { kind, technology } = request;
   const isMatch = buildMatcher(request.search);
+  // Names are sorted by the part that the list shows. Without an order, that work is saved.
+  const commonName = (name: string): string =>
+    (request.order && /(?:^|,\s*)CN=([^,]+)/.exec(name)?.[1]) || name;
   const found = new NewestMatches(request.order ? Infinity : (request.page + 1) * request.pageRows);
   if (technology !== 'openpgp') {
     for (const all of [ownAuthorities(models), models.certificates.all()]) {
@@ -39,7 +45,14 @@ export async function listCertificates(
         if (kind !== null && kindOf(certificate) !== kind) continue;
         const { subject, issuer, sha256, addresses, notAfter } = certificate.facts;
         if (isMatch(subject, addresses, sha256, issuer))
-          found.push({ certificate, address: addresses[0] ?? subject, notAfterMs: notAfter });
+          found.push({
+            certificate,
+            address: addresses[0] ?? commonName(subject),
+            kind: kindOf(certificate),
+            technology: 'smime',
+            issuer: commonName(issuer),
+            notAfterMs: notAfter,
+          });
       }
     }
   }
@@ -47,7 +60,13 @@ export async function listCertificates(
     for (const partnerKey of models.partnerKeys.all()) {
       const { userIds, addresses, expiresAt } = partnerKey.facts;
       if (isMatch(userIds[0] ?? '', addresses, partnerKey.fingerprint))
-        found.push({ partnerKey, address: addresses[0] ?? '', notAfterMs: expiresAt });
+        found.push({
+          partnerKey,
+          address: addresses[0] ?? '',
+          kind: 'partner',
+          technology: 'openpgp',
+          notAfterMs: expiresAt,
+        });
     }
   }
   if (technology !== 'smime' && (kind === null || kind === 'own')) {
@@ -57,7 +76,8 @@ export async function listCertificates(
       const person = models.people.person(address);
       // The expiry of a key that is no longer in use is known only after parsing it.
       const notAfterMs = person?.openPgp?.fingerprint === fingerprint ? person.openPgp.notAfter : null;
-      if (isMatch(person?.name ?? '', [address], fingerprint)) found.push({ ownKey, address, notAfterMs });
+      if (isMatch(person?.name ?? '', [address], fingerprint))
+        found.push({ ownKey, address, kind: 'own', technology: 'openpgp', notAfterMs });
     }
   }
   const { rows } = paginate(found.newestFirst(), request);

@@ -8,6 +8,7 @@ import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { SUBADDRESS_SEPARATORS } from '#domain/pki/partners/key-assignments.ts';
 import { PROFILE_NAMES } from '#domain/pki/partners/partner.ts';
+import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import {
@@ -23,8 +24,6 @@ import {
 import { KEYS_MAX } from '#node/formats/crypto/pkcs12/write-pkcs12.ts';
 import { type ExportedFile, REVOCATION_REASONS } from './certificates-types.ts';
 
-const FILE_BYTES_MAX = 10 * 1024 * 1024; // About 5,000 certificates; split larger imports.
-const FILE_BASE64_MAX = Math.ceil(FILE_BYTES_MAX / 3) * 4;
 const FILE_NAME_CHARS_MAX = 255;
 const PASSWORD_CHARS_MAX = 1024; // For PKCS#12 files from any program.
 
@@ -35,7 +34,7 @@ const address = line(320).min(3);
 
 const file = z.strictObject({
   fileName: line(FILE_NAME_CHARS_MAX),
-  base64: z.base64().max(FILE_BASE64_MAX),
+  base64: base64Input(),
   password,
 });
 
@@ -57,7 +56,7 @@ export const certificatesRouter = router({
   list: readCertificates
     .input(
       z.strictObject({
-        ...pageInput('address', 'notAfterMs'),
+        ...pageInput('address', 'kind', 'technology', 'issuer', 'notAfterMs'),
         kind: z.enum(['own', 'partner', 'authority']).nullable().default(null),
         technology: z.enum(['smime', 'openpgp']).nullable().default(null),
       }),
@@ -127,10 +126,11 @@ export const certificatesRouter = router({
   endings: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
-        ...pageInput('name', 'endsAtMs'),
+        ...pageInput('name', 'what', 'endsAtMs'),
         days: z.number().int().min(0).max(10_000).default(90),
         whose: z.enum(['all', 'ours', 'partners']).default('all'),
         routine: z.boolean().default(true),
+        renewal: z.enum(['all', 'manual', 'automatic']).default('all'),
       }),
     )
     .query(({ ctx, input }) => ctx.services.certificates.endings(input)),
@@ -236,7 +236,7 @@ export const certificatesRouter = router({
   ),
 
   firstUseKeys: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' })
-    .input(z.strictObject(pageInput('address')))
+    .input(z.strictObject(pageInput('address', 'sinceMs')))
     .query(({ ctx, input }) => ctx.services.certificates.firstUseKeys(input)),
 
   chooseFirstUse: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })

@@ -6,6 +6,8 @@ import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/pki/certificate
 import { exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+import { activeOrder } from '#node/admin/features/system/server-certificates/renew-by-acme.ts';
+import { SERVERS } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import type { Actor, Page, PageRequest } from '#node/admin/server/api/admin-request.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -20,8 +22,9 @@ import {
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
 import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
-import { type ExpiryRow, isRoutine, listExpiries } from '#node/pki/ca/expiries.ts';
+import { type ExpiryRow, isRoutine, listExpiries, renewsItself } from '#node/pki/ca/expiries.ts';
 import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
+import { SHARING_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
@@ -60,7 +63,12 @@ export interface CertificatesDeps extends ServiceDeps {
   readonly authority: CertificateAuthority;
 }
 
-type ExpiryRequest = PageRequest & { days: number; whose: 'all' | 'ours' | 'partners'; routine: boolean };
+type ExpiryRequest = PageRequest & {
+  days: number;
+  whose: 'all' | 'ours' | 'partners';
+  routine: boolean;
+  renewal?: 'all' | 'manual' | 'automatic';
+};
 
 export type CertificatesService = ReturnType<typeof certificatesService>;
 
@@ -104,8 +112,18 @@ export function certificatesService(deps: CertificatesDeps) {
     exportPrivate: exportPrivateKey.bind(null, deps),
     conflicts: (request: PageRequest) =>
       listConflicts(deps, request, { ...rowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
-    /** Items that expire within `days` or expired recently, earliest first. `routine` includes those that renew automatically. */
-    async endings({ days, whose, routine, search, ...request }: ExpiryRequest): Promise<Page<ExpiryRow>> {
+    /**
+     * Items that expire within `days` or expired recently, earliest first. `routine` includes CRLs that are not overdue.
+     * `renewal` selects those that need an operator, or those that the gateway renews.
+     */
+    async endings({
+      days,
+      whose,
+      routine,
+      renewal = 'all',
+      search,
+      ...request
+    }: ExpiryRequest): Promise<Page<ExpiryRow>> {
       const nowMs = clockOf(deps);
       const untilMs = nowMs + days * DAY_MS;
       const rows = listExpiries(deps, nowMs, untilMs).filter(
@@ -116,7 +134,11 @@ export function certificatesService(deps: CertificatesDeps) {
           (whose === 'all' || what.startsWith('partner-') === (whose === 'partners')) &&
           matches(search, name),
       );
-      return paginate(rows, request);
+      const isAutomatic = (row: ExpiryRow): boolean => renewsItself(row, nowMs, isOrderedByAcme(deps, row));
+      return paginate(
+        renewal === 'all' ? rows : rows.filter((row) => isAutomatic(row) === (renewal === 'automatic')),
+        request,
+      );
     },
     /** Whether owners are notified by email of expiring keys that the gateway cannot renew. */
     async ownerNotices(): Promise<{ readonly wanted: boolean }> {
@@ -178,6 +200,14 @@ export function certificatesService(deps: CertificatesDeps) {
     /** Creates a user's keys now rather than on first use. Returns the new IDs. */
     createKeys: createKeys.bind(null, deps),
   };
+}
+
+function isOrderedByAcme(deps: CertificatesDeps, { what, name }: ExpiryRow): boolean {
+  if (what !== 'server-file') return false;
+  const shared = SHARING_SERVERS.find((server) => name === `${server}/shared`);
+  if (shared) return Boolean(deps.models.sharedCertificates.of(shared).order);
+  const local = SERVERS.find((server) => name === `${server}.tlsCertificate`);
+  return local !== undefined && activeOrder(deps, local) !== null;
 }
 
 /** The current issuing CA cannot be revoked, because nobody would trust what it issues afterwards. */

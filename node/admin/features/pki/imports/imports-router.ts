@@ -1,13 +1,14 @@
 /** Procedures for bulk import: chunked upload, the job, its progress and its report. */
+
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { AdminRefusal, needsConfirmation } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
+import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import { actorOf, change, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 import { IMPORT_CONTENTS, type ImportContent } from './imports-types.ts';
 
-const PART_BASE64_MAX = 12 * 1024 * 1024; // A little over 8 MB of data; a request may have 15 MB.
 const id = z.uuid();
 
 /** The procedure that the caller must also be allowed to call. Whoever sets a PDF password knows it. */
@@ -32,7 +33,7 @@ function requireAccess({ caller }: AdminContext, content: ImportContent): void {
 
 export const importsRouter = router({
   upload: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ id, offset: z.number().int().min(0), base64: z.base64().max(PART_BASE64_MAX) }))
+    .input(z.strictObject({ id, offset: z.number().int().min(0), base64: base64Input() }))
     .mutation(({ ctx, input: { base64, ...part } }) =>
       ctx.services.imports.upload({ ...part, bytes: Buffer.from(base64, 'base64') }, actorOf(ctx, '')),
     ),
@@ -46,8 +47,8 @@ export const importsRouter = router({
         password: z.string().max(1024).default(''),
         zipPassword: z.string().max(1024).default(''),
         /** For `domain-keys`: a table of file names and their domains. */
-        domainsBase64: z.base64().max(PART_BASE64_MAX).default(''),
-        passwordsBase64: z.base64().max(PART_BASE64_MAX).default(''),
+        domainsBase64: base64Input().default(''),
+        passwordsBase64: base64Input().default(''),
         /** Preview only: reports the file's contents with their fingerprints. */
         look: z.boolean().default(false),
         reason: optionalReason,

@@ -1,6 +1,8 @@
 /** Procedures for the public root store. */
+
 import { z } from 'zod';
 import { readAuthorities } from '#node/admin/features/pki/authorities/authorities-router.ts';
+import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { change, forwardTo, line, optionalReason, reason, router } from '#node/admin/server/api/trpc.ts';
 import { LIST_BYTES_MAX } from './root-lists.ts';
 
@@ -34,7 +36,7 @@ export const publicRootsRouter = router({
           file: z
             .strictObject({
               name: line(255).min(1),
-              base64: z.base64().max(Math.ceil(LIST_BYTES_MAX / 3) * 4),
+              base64: base64Input(LIST_BYTES_MAX),
               modifiedAtMs: z.number().nonnegative().optional(),
             })
             .optional(),

@@ -1,9 +1,10 @@
 /** Procedures for time stamp servers. */
+
 import { z } from 'zod';
+import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
 const url = line(500).min(1);
-const FILE_BASE64_MAX = 500_000; // A few certificates.
 
 export const timeStampsRouter = router({
   servers: read({
@@ -23,7 +24,7 @@ export const timeStampsRouter = router({
         password: z.string().min(1).max(500).optional(),
         policy: line(200).min(1).nullable().optional(),
         trusted: z
-          .strictObject({ base64: z.base64().max(FILE_BASE64_MAX) })
+          .strictObject({ base64: base64Input(SMALL_FILE_BYTES_MAX) })
           .nullable()
           .optional(),
         reason,

@@ -11,6 +11,7 @@ import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
 import de from '#locales/de/conditions.json' with { type: 'json' };
 import en from '#locales/en/conditions.json' with { type: 'json' };
 import nl from '#locales/nl/conditions.json' with { type: 'json' };
+import { base64Input } from '#node/admin/server/api/file-input.ts';
 import {
   actorOf,
   change,
@@ -31,9 +32,6 @@ const TIME_MS_MAX = Date.UTC(2200, 0); // Anything later is a typo.
 /** The rule set's owner. Defaults to the shared rule set, or to the operator's own organisation. */
 const organisation = organisationName.optional();
 const version = z.number().int().nonnegative();
-
-const FILE_BYTES_MAX = 10 * 1024 * 1024; // Fits in a request as base64.
-const FILE_BASE64_MAX = Math.ceil(FILE_BYTES_MAX / 3) * 4;
 
 const address = line(320);
 const ruleSet = z.enum(['published', 'draft']);
@@ -63,7 +61,7 @@ const dryRunFile = arrival.extend({
   /** The envelope. If omitted, it is derived from the message. */
   sender: address.default(''),
   recipients: z.array(address.min(3)).max(RECIPIENTS_MAX).default([]),
-  base64: z.base64().max(FILE_BASE64_MAX, 'the file is larger than 10 MB'),
+  base64: base64Input(),
 });
 
 interface RuleSetAnalysis {

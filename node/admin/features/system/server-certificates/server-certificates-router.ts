@@ -1,16 +1,17 @@
 /** Procedures for the certificates of the TLS servers: HTTPS and STARTTLS. */
+
 import { z } from 'zod';
+import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { SERVERS } from './server-certificates-types.ts';
 
-const FILE_BASE64_MAX = 500_000; // A key with a long chain is about 20 KB.
 const FILES_MAX = 10; // Certificate, key and each CA in separate files.
 const NAMES_MAX = 20;
 
 const server = z.enum(SERVERS);
 const shared = z.boolean().optional();
-const file = z.strictObject({ base64: z.base64().max(FILE_BASE64_MAX) });
+const file = z.strictObject({ base64: base64Input(SMALL_FILE_BYTES_MAX) });
 const hostName = line(253).toLowerCase().refine(isHostName, 'a host name, without a wildcard');
 
 export const serverCertificatesRouter = router({

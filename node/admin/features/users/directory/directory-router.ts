@@ -1,18 +1,19 @@
 /** Procedures for the user directory: imported lists, user lookups and the seat count. */
+
 import { gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { followedServersSchema } from '#domain/users/directories.ts';
+import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { ENCODINGS } from './read-list.ts';
 
-const FILE_BASE64_MAX = 14 * 1024 * 1024; // About 200 MB of text when compressed.
 const VALUES_MAX = 500; // Suggested while typing.
 
 const listName = line(60).regex(/^[^/]*$/, 'a name without a slash');
 
 const file = z.strictObject({
   /** The file, optionally gzipped. */
-  base64: z.base64().min(1).max(FILE_BASE64_MAX, 'the file is too large'),
+  base64: base64Input().min(1), // About 200 MB of text when compressed.
   list: listName.default(''),
   isPartial: z.boolean().default(false),
   encoding: z.enum(ENCODINGS).nullable().default(null),

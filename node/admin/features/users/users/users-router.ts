@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { RECIPIENT_CHECKS } from '#domain/users/mail-domain.ts';
+import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
   actorOf,
@@ -16,7 +17,6 @@ import {
 } from '#node/admin/server/api/trpc.ts';
 
 const ADDRESS_CHARS_MAX = 320;
-const LIST_BASE64_MAX = 14 * 1024 * 1024; // 10 MB; export LDIF without photos.
 const address = line(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an address');
 const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, 'a mail domain');
 
@@ -30,7 +30,7 @@ export const usersRouter = router({
     .mutation(forwardTo((services) => services.people.enroll)),
 
   enrollList: change({ access: 'people', scope: 'organisation', discloses: 'nothing', storesResponse: true })
-    .input(z.strictObject({ base64: z.base64().max(LIST_BASE64_MAX), reason: optionalReason }))
+    .input(z.strictObject({ base64: base64Input(), reason: optionalReason }))
     .mutation(({ ctx, input }) =>
       ctx.services.people.enrollList(
         { bytes: Buffer.from(input.base64, 'base64') },

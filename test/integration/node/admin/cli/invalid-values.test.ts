@@ -1,7 +1,9 @@
 /** A value that the gateway's schemas reject is explained in one sentence that names the option. */
+
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -63,3 +65,18 @@ it('keeps the message of a schema that explains its own limit', () => {
   const [issue] = z.object({ file: z.string().max(1, 'too large') }).safeParse({ file: 'ab' }).error!.issues;
   assert.equal(describeInvalid(invalidField(issue!)), 'file: too large');
 });
+
+for (const [command, megabytes, sentence] of [
+  ['certs import FILE', 11, /larger than 10 MB/],
+  ['users bulk-add FILE', 14, /larger than 10 MB/],
+  ['users import FILE', 14, /larger than 10 MB/],
+  ['timestamps set https://tsa.example --trust FILE --reason test', 1, /^the file is larger than 500 KB$/],
+] as const) {
+  it(`${command} says that ${megabytes} MB is too large`, async () => {
+    const file = join(folder, 'large.csv');
+    writeFileSync(file, randomBytes(megabytes * 1024 * 1024));
+    const { code, err } = await cli('--data', folder)(...command.replace('FILE', file).split(' '));
+    assert.equal(code, 1, err);
+    assert.match(err.trim(), sentence);
+  });
+}

@@ -5,7 +5,13 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { expiringSoon, isRoutine, listExpiries } from '#node/pki/ca/expiries.ts';
+import {
+  type ExpiryRow,
+  expiringSoon,
+  isRoutine,
+  listExpiries,
+  renewsItself,
+} from '#node/pki/ca/expiries.ts';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
@@ -35,6 +41,31 @@ describe('the list of upcoming expiries', () => {
     assert.equal(isRoutine({ what: 'server-file', endsAtMs: NOW + 20 * DAY }, NOW), false);
   });
 
+  it('tells what the gateway renews from what needs an operator', () => {
+    const renews = (what: ExpiryRow['what'], days: number, more = {}, byAcme = false): boolean =>
+      renewsItself({ what, id: null, name: '', endsAtMs: NOW + days * DAY, ...more }, NOW, byAcme);
+    const ordered = { beginsAtMs: NOW - 60 * DAY };
+    assert.deepEqual([renews('own-list', 5), renews('own-list', 1)], [true, false]);
+    assert.deepEqual([renews('own-certificate', 40), renews('own-certificate', 9)], [true, false]);
+    assert.deepEqual(
+      [renews('own-openpgp', 40), renews('own-openpgp', 40, { isImported: true })],
+      [true, false],
+    );
+    assert.deepEqual(
+      [renews('own-imported-certificate', 40, ordered), renews('own-imported-certificate', 40)],
+      [true, false],
+    );
+    assert.deepEqual(
+      [
+        renews('server-file', 40, ordered, true),
+        renews('server-file', 40, ordered),
+        renews('server-file', 3, ordered, true),
+      ],
+      [true, false, false],
+    );
+    assert.equal(renews('partner-certificate', 80), false);
+  });
+
   it('warns about a short-lived TLS certificate only once its renewal is overdue', () => {
     const warns = (lifetime: number, left: number): boolean => {
       const endsAtMs = NOW + left * DAY;
@@ -43,6 +74,26 @@ describe('the list of upcoming expiries', () => {
     };
     assert.deepEqual([warns(6, 6), warns(6, 1.9), warns(6, 0.9)], [false, false, true]);
     assert.deepEqual([warns(398, 15), warns(398, 13)], [false, true]);
+  });
+
+  it('omits a revoked CA and its CRL', (t) => {
+    const models = new ReadModels();
+    const authority = (sha256: string) => ({
+      facts: { sha256, subject: sha256, ...until(50) },
+      crl: { nextUpdate: NOW + DAY },
+    });
+    t.mock.method(models.authorities, 'authorities', () => ['revoked', 'known'].map(authority));
+    t.mock.method(models.certificates, 'get', (status: string) => ({ status }));
+    const root = '/no-such-data-folder';
+    const rows = listExpiries(
+      { models, settings: settingsSchema.parse({ data: root }), layout: layoutOf(root) },
+      NOW,
+      0,
+    );
+    assert.deepEqual(
+      rows.map(({ what, name }) => `${what} ${name}`),
+      ['own-list known', 'own-authority known'],
+    );
   });
 
   it('omits a certificate that has a successor', () => {

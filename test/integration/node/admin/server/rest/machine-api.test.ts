@@ -297,3 +297,18 @@ describe('the validity of a token', () => {
     assert.match((await call(expiring.token, 'people/list')).body.detail, /expired/);
   });
 });
+
+describe('a file over the size limit', () => {
+  for (const [megabytes, end] of [
+    [11, '400 invalid-input'],
+    [30, '413 too-large'],
+  ] as const) {
+    it(`of ${megabytes} MB is answered with the limit`, async () => {
+      const { token } = await make(['all']);
+      const base64 = Buffer.alloc(megabytes * 1024 * 1024).toString('base64');
+      const response = await call(token, 'certificates/import', { fileName: 'large.pem', base64 });
+      assert.equal(response.end, end);
+      assert.match(response.body.detail, /larger than 10 MB/);
+    });
+  }
+});
