@@ -58,10 +58,45 @@ describe('the page of a queued message', () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/${MAIL_ID}`);
     await page.getByText('900 bytes').waitFor();
-    await page.getByText('deleted by olga: sent by accident').waitFor();
+    await page.getByText('deleted by olga: sent by accident').first().waitFor();
     await page.getByText('on hold by olga: the price may be wrong').waitFor();
     await stage.check('mail-by-hand');
     await stage.readableInDark('mail-by-hand');
+  });
+
+  it('shows one status for a message on hold, with the verdict and the actions first', async () => {
+    const { page, web } = stage;
+    const [decided] = journals.protect;
+    const [first] = decided?.recipients ?? [];
+    const spoolId = `${MAIL_ID.slice(0, -1)}8`;
+    const recipients = [first?.recipient];
+    const ids = { traceId: spoolId, queueId: first?.copies[0]?.queueId, recipients, nextHop: '', tls: null };
+    const atMs = decided?.atMs ?? 0;
+    tell(stage, 'receive', { ...journals.receive[0], spoolId, recipients, tls: null });
+    tell(stage, 'protect', { ...decided, spoolId, recipients: [first] });
+    tell(stage, 'send', { ...ids, atMs: atMs + 1, event: 'deferred', reply: '451 4.7.1 Greylisted' });
+    tell(stage, 'send', { ...ids, atMs: atMs + 2, event: 'held', reply: '', by: 'operator/olga' });
+    await page.goto(`${web.url}/mails/${spoolId}`);
+    const resume = page.getByRole('button', { name: 'Resume' });
+    await resume.waitFor();
+    const badges = page.locator('main .sg-mark');
+    assert.deepEqual(await badges.allTextContents(), ['On hold', 'On hold', 'No TLS']);
+    assert.ok(((await resume.boundingBox())?.y ?? Infinity) < 600);
+    assert.equal(await page.getByText('structure checked').isVisible(), false);
+
+    const delivery = {
+      nextHop: 'mx.liberty.example[192.0.2.9]:25',
+      tls: 'TLSv1.3 TLS_AES_256_GCM_SHA384',
+      proof: 'dane',
+    };
+    tell(stage, 'send', { ...ids, ...delivery, atMs: atMs + 3, event: 'delivered', reply: '250 Ok' });
+    await page
+      .getByRole('row', { name: /To mx\.liberty.*TLSv1\.3.*TLS_AES_256_GCM_SHA384.*Verified by DANE/ })
+      .waitFor();
+    assert.deepEqual(await badges.allTextContents(), ['Delivered', 'Delivered', 'No TLS', 'TLSv1.3']);
+    await page.getByText('Processing steps').click();
+    await page.getByText('structure checked').waitFor();
+    await stage.check('mail-delivered');
   });
 
   it('replays the decision and shows the result of each condition', async () => {

@@ -175,13 +175,13 @@ describe('the webmail page', () => {
       recipient: PETRA,
     });
     await page.goto(`${web.url}/mails/${READ_ID}`);
-    await page.getByText(`Delivered to the webmail mailbox of ${PETRA}`).waitFor();
+    await page.getByText(`Routed to the webmail mailbox of ${PETRA}`).waitFor();
     await page.getByText('read in webmail').waitFor();
     assert.equal(await page.getByRole('button', { name: 'Recall' }).count(), 0);
     await stage.accessible('a letter that was read');
     await page.goto(`${web.url}/mails/${UNREAD_ID}`);
     await page.getByText('not read yet').waitFor();
-    await page.getByText(`Notification sent to ${PETRA}`).waitFor();
+    await page.getByText(`Notification to ${PETRA}`).waitFor();
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('a letter in webmail');
     await stage.shot('webmail-letter-phone');

@@ -10,6 +10,7 @@ import { useCan } from '../../auth/use-session.ts';
 import { SubtleButton } from '../../components/buttons.tsx';
 import { formatBytes } from '../../components/format.tsx';
 import { Card } from '../../components/layout.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Fact, Hint, LongText, RowTitle } from '../../components/text.tsx';
 import { QuarantineActions } from './quarantine-actions.tsx';
@@ -22,6 +23,7 @@ export function QuarantineCards({ spoolId }: { spoolId: string }) {
     queryFn: () => api.queue.heldEverywhere.query({ search: spoolId }),
     enabled: can('queue.heldEverywhere'),
   });
+  if (held.error) return <ErrorNotice error={held.error} />;
   return held.data?.rows.map((part) => (
     <Card key={part.holdId} title={t('held.title')}>
       <LongText>

@@ -3,7 +3,7 @@
  * for this recipient.
  */
 
-import { Group, List, Text } from '@mantine/core';
+import { Group, List } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
@@ -14,43 +14,12 @@ import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDateTime } from '../../components/format.tsx';
 import { Card } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
-import {
-  BodyText,
-  Caption,
-  ItemTitle,
-  LongText,
-  MonoText,
-  RowTitle,
-  StatusBadge,
-  type Tone,
-} from '../../components/text.tsx';
+import { Caption, ItemTitle, LongText, MonoText, RowTitle, StatusBadge } from '../../components/text.tsx';
 import { reasonText } from '../../locale/reasons.ts';
 import { describeManualAction } from './message-row.tsx';
 import { QueuedActions } from './queued-actions.tsx';
-
-const OUTCOME_TONES: Record<RecipientTrace['end'], Tone> = {
-  delivered: 'good',
-  deleted: 'none',
-  hold: 'warn',
-  'back-to-sender': 'bad',
-};
-const ATTEMPT_TONES: Record<CopyTrace['attempts'][number]['outcome'], Tone> = {
-  delivered: 'good',
-  deferred: 'warn',
-  failed: 'bad',
-  deleted: 'none',
-  stopped: 'warn',
-  resumed: 'calm',
-};
-
-function OutcomeBadge({ trace }: { trace: RecipientTrace }) {
-  const { t } = useTranslation();
-  const isDeleted =
-    trace.acts.some(({ act }) => act === 'dropped') ||
-    (trace.copies.length > 0 && trace.copies.every((copy) => copy.attempts.at(-1)?.outcome === 'deleted'));
-  if (isDeleted) return <StatusBadge tone="none">{t('mailAct.dropped')}</StatusBadge>;
-  return <StatusBadge tone={OUTCOME_TONES[trace.end]}>{t(`end.${trace.end}`)}</StatusBadge>;
-}
+import { MessageStatusBadge } from './status-badge.tsx';
+import './messages.css';
 
 interface RecipientCardProps {
   readonly spoolId: string;
@@ -60,66 +29,61 @@ interface RecipientCardProps {
 
 export function RecipientCard({ spoolId, trace, answer: summary }: RecipientCardProps) {
   const { t } = useTranslation();
+  const lastAction = trace.acts.at(-1);
   return (
-    <Card title={trace.recipient} aside={<OutcomeBadge trace={trace} />}>
+    <Card title={trace.recipient} aside={<MessageStatusBadge status={trace.status} />} gap="xs">
       {summary && <Summary answer={summary} recipient={trace.recipient} />}
-      <div>
-        <RowTitle>{t('mail.why')}</RowTitle>
+      {lastAction && (
+        <LongText>{describeManualAction(t(`mailAct.${lastAction.act}`), lastAction, t)}</LongText>
+      )}
+      {trace.copies.map((copy) => (
+        <CopyDetails key={copy.queueId} copy={copy} trace={trace} />
+      ))}
+      {trace.mailbox && <WebmailStatus spoolId={spoolId} recipient={trace.recipient} marks={trace.mailbox} />}
+      <details className="sg-fold">
+        <summary>{t('mail.why')}</summary>
         <List size="sm" type="ordered" spacing={2}>
           {trace.reasons.map((reason, index) => (
             <List.Item key={reason}>{reasonText(trace.reasonCodes?.[index], reason, t)}</List.Item>
           ))}
         </List>
-      </div>
-      {trace.copies.map((copy) => (
-        <CopyDetails key={copy.queueId} copy={copy} recipient={trace.recipient} />
-      ))}
-      {trace.mailbox && <WebmailStatus spoolId={spoolId} recipient={trace.recipient} marks={trace.mailbox} />}
+      </details>
     </Card>
   );
 }
 
-/** The attempts of one delivery, each with the server's reply. */
-export function Attempts({ attempts }: { attempts: CopyTrace['attempts'] }) {
+/** The server's last reply, or the operator's last action. The timeline lists the earlier ones. */
+export function LastAttempt({ attempts }: { attempts: CopyTrace['attempts'] }) {
   const { t } = useTranslation();
-  if (attempts.length === 0) return <StatusBadge tone="calm">{t('mail.waits')}</StatusBadge>;
-  return attempts.map((attempt) =>
-    attempt.by !== '' ? (
-      <LongText key={attempt.atMs}>
-        {describeManualAction(t(`attempt.${attempt.outcome}`), attempt, t)}{' '}
-        <Text span size="xs" c="dimmed">
-          {formatDateTime(attempt.atMs)}
-        </Text>
-      </LongText>
-    ) : (
-      <div key={attempt.atMs}>
-        <Group gap="xs">
-          <StatusBadge tone={ATTEMPT_TONES[attempt.outcome]}>{t(`attempt.${attempt.outcome}`)}</StatusBadge>
-          <Caption>
-            {formatDateTime(attempt.atMs)} · {attempt.host}
-            {attempt.tls !== '' && ` · ${attempt.tls}`}
-          </Caption>
-        </Group>
-        <MonoText>{attempt.answer}</MonoText>
-      </div>
-    ),
+  const last = attempts.at(-1);
+  if (!last) return null;
+  return (
+    <div>
+      {last.by !== '' && <LongText>{describeManualAction(t(`attempt.${last.outcome}`), last, t)}</LongText>}
+      {last.answer !== '' && <MonoText>{last.answer}</MonoText>}
+      <Caption long>{[formatDateTime(last.atMs), last.host].filter(Boolean).join(' · ')}</Caption>
+    </div>
   );
 }
 
-/** The current status of a copy. The timeline lists the individual attempts. */
-function CopyDetails({ copy, recipient }: { copy: CopyTrace; recipient: string }) {
+/** Only a copy for another address has a status of its own. */
+function CopyDetails({ copy, trace }: { copy: CopyTrace; trace: RecipientTrace }) {
   const { t } = useTranslation();
-  const last = copy.attempts.at(-1)?.outcome;
+  const { queueId, deliverTo, protection, status, attempts } = copy;
+  const isQueued = status === 'queued' || status === 'deferred' || status === 'on-hold';
   return (
     <div className="sg-copy">
-      <RowTitle>{t(`protection.${copy.protection}`, copy.protection)}</RowTitle>
-      {copy.deliverTo !== recipient && (
-        <BodyText>{t('mail.deliverTo', { address: copy.deliverTo })}</BodyText>
+      <RowTitle>{t(`protection.${protection}`, protection)}</RowTitle>
+      {deliverTo !== trace.recipient && (
+        <Group gap="xs">
+          <LongText>
+            {t(trace.copies.length > 1 ? 'mail.copyTo' : 'mail.deliverTo', { address: deliverTo })}
+          </LongText>
+          {trace.copies.length > 1 && <MessageStatusBadge status={status} />}
+        </Group>
       )}
-      <StatusBadge tone={last ? ATTEMPT_TONES[last] : 'calm'}>
-        {t(last ? `attempt.${last}` : 'mail.waits')}
-      </StatusBadge>
-      <QueuedActions queueId={copy.queueId} last={last} />
+      <LastAttempt attempts={attempts} />
+      {isQueued && <QueuedActions queueId={queueId} last={attempts.at(-1)?.outcome} />}
     </div>
   );
 }
@@ -132,8 +96,9 @@ function Summary({ answer: summary, recipient }: { answer: ProtectionSummary; re
   const can = useCan();
   const methods =
     summary.kind === 'not-possible' ? summary.missing : summary.kind === 'encrypted' ? [summary.method] : [];
-  const sentence = t(summary.rule === '' ? `answer.${summary.kind}-no-rule` : `answer.${summary.kind}`, {
-    defaultValue: t(`answer.${summary.kind}`),
+  const kind = summary.kind === 'held' && summary.why === 'lookup-pending' ? 'lookup' : summary.kind;
+  const keys = [...(summary.rule === '' ? [`answer.${kind}-no-rule`] : []), `answer.${kind}`];
+  const sentence = t(keys, {
     rule: summary.rule,
     recipient,
     methods: methods.map((method) => t(`technology.${method}`, method)).join(', '),

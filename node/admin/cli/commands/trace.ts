@@ -7,7 +7,14 @@ import { formatFailure, formatResult } from '#domain/policy/reasons.ts';
 import messageTexts from '#locales/en/admin/messages.json' with { type: 'json' };
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
-import { causeOf, MAIL_STATES, rowOf } from '#node/admin/features/mail/messages/trace-model.ts';
+import {
+  MAIL_STATES,
+  type MailState,
+  MESSAGE_STATUSES,
+  type MessageStatus,
+  STATE_BY_STATUS,
+} from '#node/admin/features/mail/messages/message-status.ts';
+import { causeOf, rowOf } from '#node/admin/features/mail/messages/trace-model.ts';
 import { PROTECTION_FILTERS } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
 import {
@@ -18,22 +25,32 @@ import {
   option,
   optionalArg,
   UsageError,
+  type ValueType,
 } from '../core/command.ts';
 import { flatten, formatTime, indent, type Lines, printable, table } from '../core/output.ts';
 import { ALL_HINT, followCursor, listOptions, printRows, sortOrder } from '../core/paging.ts';
-import { oneOf, orEmpty, renamed, timeOrAge } from '../core/values.ts';
+import { oneOf, orEmpty, timeOrAge } from '../core/values.ts';
 import { shortId } from './certs.ts';
 import { formatRuleEvaluation } from './policy-explain.ts';
 
 type Trace = NonNullable<Output<'mails.get'>['mail']>;
 type Row = Output<'mails.list'>['rows'][number];
 
-const STATE_NAMES: Readonly<Record<string, string>> = {
-  'in-line': 'processing',
-  held: 'quarantined',
-  returned: 'bounced',
+const formatStatus = (status: MessageStatus): string => status.replace('-', ' ');
+
+type StateFilter = { readonly state: MailState; readonly status?: MessageStatus };
+
+/** A status. The API's coarser states, such as `held` and `sending`, are accepted too. */
+const stateFilter: ValueType<StateFilter> = {
+  placeholder: 'STATE',
+  choices: MESSAGE_STATUSES,
+  parse(text, label) {
+    const state = MAIL_STATES.find((one) => one === text);
+    if (state) return { state };
+    const status = oneOf(MESSAGE_STATUSES).parse(text, label);
+    return { state: STATE_BY_STATUS[status], status };
+  },
 };
-const formatState = (state: string): string => STATE_NAMES[state] ?? state;
 
 const SCREEN_ROWS = 50;
 const REQUEST_ROWS_MAX = 1_000; // The most that the gateway returns per request.
@@ -50,10 +67,7 @@ export const commands: Commands = {
       to: option('ADDRESS', 'Only messages to this recipient'),
       since: option(orEmpty(timeOrAge), 'Start of the period: a time, or an age such as 2h'),
       until: option(orEmpty(timeOrAge), 'End of the period'),
-      state: option(
-        orEmpty(renamed(oneOf(MAIL_STATES, 'STATE'), STATE_NAMES)),
-        `Only this state: ${MAIL_STATES.map(formatState).join(', ')}`,
-      ),
+      state: option(orEmpty(stateFilter), `Only this state: ${MESSAGE_STATUSES.join(', ')}`),
       rule: option('NAME', 'Only messages decided by this rule'),
       sentAs: option(
         orEmpty(oneOf(PROTECTION_FILTERS, 'METHOD')),
@@ -70,7 +84,7 @@ export const commands: Commands = {
       const isOldestFirst = order === 'atMs';
       const filters = {
         search: input.search,
-        state: input.state ?? null,
+        state: input.state?.state ?? null,
         left: input.sentAs,
         from: input.from || undefined,
         to: input.to || undefined,
@@ -80,9 +94,15 @@ export const commands: Commands = {
         untilMs: input.until,
         order: isOldestFirst ? order : undefined,
       };
-      const result = await followCursor(input.all ? Infinity : SCREEN_ROWS, (before, remaining) =>
-        context.api.mails.list.query({ ...filters, before, limit: Math.min(remaining, REQUEST_ROWS_MAX) }),
-      );
+      const result = await followCursor(input.all ? Infinity : SCREEN_ROWS, async (before, remaining) => {
+        const page = await context.api.mails.list.query({
+          ...filters,
+          before,
+          limit: Math.min(remaining, REQUEST_ROWS_MAX),
+        });
+        const status = input.state?.status;
+        return { ...page, rows: page.rows.filter((row) => !status || row.status === status) };
+      });
       const rows = order?.endsWith('atMs') ? result.rows : sortedRows(result.rows, order);
       const gaps = flatten([
         result.isTruncated && `the ${isOldestFirst ? 'oldest' : 'newest'} ${rows.length}; ${ALL_HINT}`,
@@ -98,7 +118,7 @@ export const commands: Commands = {
         time: (r) => formatTime(r.atMs),
         from: (r) => r.sender ?? '<>',
         to: (r) => r.recipients.join(' '),
-        state: (r) => formatState(r.state),
+        state: (r) => formatStatus(r.status),
         protection: describeProtection,
         gateway: rows.some(({ gateways }) => gateways.length > 0) && formatGateways,
       });
@@ -169,13 +189,20 @@ const describeUnreachable = ({ name, hasCopy }: Output<'mails.get'>['silent'][nu
 
 const FIRST_USE: Readonly<Record<string, string>> = messageTexts.firstUseOutcome;
 
-/** What the rules decided. The timeline shows whether delivery succeeded. */
-const DECISIONS = {
-  delivered: 'queued',
-  deleted: 'discarded',
-  hold: 'quarantined',
-  'back-to-sender': 'bounced',
+const VERIFICATIONS = {
+  dane: 'certificate verified by DANE',
+  'mta-sts': 'certificate verified by MTA-STS',
+  certificate: 'certificate verified',
+  fingerprint: 'certificate verified by fingerprint',
 };
+
+function formatHop({ direction, host, tls, verifiedBy }: Trace['hops'][number]): string {
+  const verification = verifiedBy ? VERIFICATIONS[verifiedBy] : 'certificate not verified';
+  const security = tls
+    ? `${tls.protocol} ${tls.cipher}${direction === 'out' ? `, ${verification}` : ''}`
+    : 'no TLS';
+  return `${direction === 'in' ? 'from' : 'to'} ${printable(host)}: ${security}`;
+}
 
 function formatTrace(trace: Trace): Lines {
   const { session, decision } = trace;
@@ -185,14 +212,18 @@ function formatTrace(trace: Trace): Lines {
       ? `, authenticated as ${session.cloud}`
       : '';
   const head = [
-    `${trace.spoolId}  ${formatTime(trace.atMs)}  ${trace.sender ?? '<>'}  ${trace.sizeBytes} bytes  ${formatState(trace.state)}`,
+    `${trace.spoolId}  ${formatTime(trace.atMs)}  ${trace.sender ?? '<>'}  ${trace.sizeBytes} bytes  ${formatStatus(trace.status)}`,
     session &&
       `received on ${session.listener} (${session.zone}) from ${session.peerAddress}${authentication}`,
     trace.gateways.length > 0 && `on ${formatGateways(trace)}`,
     trace.looks.map(({ atMs, by }) => `${formatTime(atMs)} decision replayed by ${formatActor(by)}`),
   ];
-  const timeline = ['', trace.timeline.map(formatStep)];
-  if (!decision) return [head, trace.state === 'deleted' && timeline];
+  const timeline = [
+    trace.hops.length > 0 && ['', trace.hops.map(formatHop)],
+    '',
+    trace.timeline.map(formatStep),
+  ];
+  if (!decision) return [head, trace.status !== 'processing' && timeline];
   const onArrival = describeProtection({ verdict: rowOf(trace).verdict, protections: [] });
   return [
     head,
@@ -205,11 +236,14 @@ function formatTrace(trace: Trace): Lines {
     decision.recipients.map((recipient, i) => {
       const summary = trace.answers[i];
       return [
-        `${recipient.recipient}: ${DECISIONS[recipient.end]}${recipient.why ? ` (${formatFailure(causeOf(recipient))})` : ''}`,
+        `${recipient.recipient}: ${formatStatus(recipient.status)}${recipient.why ? ` (${formatFailure(causeOf(recipient))})` : ''}`,
         indent('  ', [
           summary && formatSummary(summary),
           recipient.reasons,
-          recipient.copies.map((copy) => `→ ${copy.deliverTo}: ${copy.protection}`),
+          recipient.copies.map(
+            (copy) =>
+              `→ ${copy.deliverTo}: ${copy.protection}${copy.status === recipient.status ? '' : ` (${formatStatus(copy.status)})`}`,
+          ),
         ]),
       ];
     }),
@@ -231,7 +265,7 @@ function formatSummary(summary: NonNullable<Trace['answers'][number]>): string {
     case 'encrypted':
       return `Encrypted with ${METHODS[summary.method] ?? summary.method}, as required by ${rule}.`;
     case 'mailbox':
-      return `Stored in the recipient's webmail mailbox, as required by ${rule}.`;
+      return `Routed to the recipient's webmail mailbox, as required by ${rule}.`;
     case 'encrypted-before':
       return 'Not encrypted again: the sender had already encrypted it.';
     case 'not-possible':
@@ -245,6 +279,7 @@ function formatSummary(summary: NonNullable<Trace['answers'][number]>): string {
     case 'decrypt-request':
       return 'Processed as a decryption request.';
     case 'held':
+      if (summary.why === 'lookup-pending') return 'Waiting for a key or revocation lookup.';
       return `Quarantined${summary.rule === '' ? '' : ` by ${rule}`}: ${formatFailure(summary.why)}.`;
     case 'returned':
       return `Bounced: ${formatFailure(summary.why)}.`;

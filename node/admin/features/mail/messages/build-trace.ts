@@ -1,5 +1,6 @@
 /** Builds a message's trace and its sort key from the journal records. Pure. */
-import { type DeliveryAttempt, type MailboxMark, type MailTrace, stateOf } from './trace-model.ts';
+import { deliveryStatus, messageStatus, recipientStatus, STATE_BY_STATUS } from './message-status.ts';
+import type { CopyTrace, DeliveryAttempt, MailboxMark, MailTrace, RecipientOutcome } from './trace-model.ts';
 import type { MailParts, Sent } from './trace-records.ts';
 
 /** How the recipient domain authenticates its server. Not translated. */
@@ -28,6 +29,11 @@ function attemptsOf(sent: readonly Sent[]): DeliveryAttempt[] {
   });
 }
 
+function deliveryOf(sent: readonly Sent[]): Pick<CopyTrace, 'attempts' | 'status'> {
+  const attempts = attemptsOf(sent);
+  return { attempts, status: deliveryStatus(attempts) };
+}
+
 /** Records of messages that this one triggered but that are not copies of it. */
 function notificationRecords({ decided, sent }: MailParts): Sent[] {
   const copies = new Set(decided?.recipients.flatMap((r) => r.copies.map((copy) => copy.queueId)));
@@ -39,7 +45,7 @@ function reportsOf(notifications: readonly Sent[]): MailTrace['reports'] {
   return Object.entries(reports).map(([queueId, records = []]) => ({
     queueId,
     recipients: [...new Set(records.flatMap((record) => record.recipients))],
-    attempts: attemptsOf(records),
+    ...deliveryOf(records),
   }));
 }
 
@@ -102,6 +108,22 @@ export const timeKeyOf = (parts: MailParts, spoolId: string): string =>
   `${formatTimeKey(timeOf(parts))}!${spoolId}`;
 export const spoolIdOfTimeKey = (timeKey: string): string => timeKey.slice(TIME_HEX_CHARS + 1);
 
+/**
+ * The outcomes of a message without a decision. It is still being processed, unless only `send` knows it: the gateway
+ * wrote it itself, or the earlier records have expired or are on an unreachable gateway.
+ */
+function undecidedOutcomes({ received, sent, acts = [] }: MailParts): RecipientOutcome[] {
+  const isDeleted = acts.some(({ act }) => act === 'dropped');
+  const sentTo = indexByName(sent, ({ recipients }) => recipients);
+  const recipients = received?.recipients ?? new Set([...sent, ...acts].flatMap((one) => one.recipients));
+  return [...recipients].map((recipient) => {
+    const records = sentTo(recipient);
+    const waiting = isDeleted ? 'deleted' : 'processing';
+    const status = received || records.length === 0 ? waiting : deliveryOf(records).status;
+    return { recipient, status, rule: null, protections: [] };
+  });
+}
+
 export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
   const { received, decided } = parts;
   const notifications = notificationRecords(parts);
@@ -119,21 +141,35 @@ export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
     checks: decided.checks ?? null,
     ...(decided.firstUse && { firstUse: decided.firstUse }),
     stages: decided.stages,
-    recipients: decided.recipients.map((r) => ({
-      ...r,
-      ...mailboxOf(r),
-      acts: actionsOn(r.recipient).map(({ atMs, act, by, reason }) => ({ atMs, act, by, reason })),
-      copies: r.copies.map((copy) => ({
-        ...copy,
-        attempts: attemptsOf(sentOf(copy.queueId, `${copy.queueId} ${copy.deliverTo}`)),
-      })),
-    })),
+    recipients: decided.recipients.map((r) => {
+      const recipient = {
+        ...r,
+        ...mailboxOf(r),
+        acts: actionsOn(r.recipient).map(({ atMs, act, by, reason }) => ({ atMs, act, by, reason })),
+        copies: r.copies.map((copy) => ({
+          ...copy,
+          ...deliveryOf(sentOf(copy.queueId, `${copy.queueId} ${copy.deliverTo}`)),
+        })),
+      };
+      return { ...recipient, status: recipientStatus(recipient, r.atMs ?? decided.atMs) };
+    }),
   };
+  const outcomes =
+    decision?.recipients.map(({ recipient, status, rule, copies }) => ({
+      recipient,
+      status,
+      rule,
+      protections: copies.map(({ protection }) => protection),
+    })) ?? undecidedOutcomes(parts);
+  const status = messageStatus(
+    outcomes.map((outcome) => outcome.status),
+    decision?.recipients.flatMap(({ copies }) => copies.map((copy) => copy.status)) ?? [],
+  );
   return {
     spoolId,
     atMs: timeOf(parts),
     sender: received?.sender ?? decided?.sender ?? null,
-    recipients: received?.recipients ?? decided?.recipients.map((r) => r.recipient) ?? [],
+    recipients: received?.recipients ?? outcomes.map(({ recipient }) => recipient),
     messageId: decided?.messageId ?? '',
     sizeBytes: received?.sizeBytes ?? decided?.sizeBytes ?? 0,
     session: received && {
@@ -149,6 +185,8 @@ export function buildTrace(spoolId: string, parts: MailParts): MailTrace {
     decision,
     reports: reportsOf(notifications),
     looks: (parts.looks ?? []).map(({ atMs, by }) => ({ atMs, by })),
-    state: !decision && parts.acts?.some(({ act }) => act === 'dropped') ? 'deleted' : stateOf(decision),
+    state: STATE_BY_STATUS[status],
+    status,
+    outcomes,
   };
 }

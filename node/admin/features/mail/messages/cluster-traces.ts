@@ -12,6 +12,7 @@ import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { buildTrace, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
 import { explainOutcome, type PlainAnswer } from './explain-outcome.ts';
 import { type FlowQuery, type FlowRow, flowRows } from './flow-steps.ts';
+import { type Hop, hopsOf } from './hops.ts';
 import { type TimelineEntry, timelineOf } from './timeline.ts';
 import { type MailRow, type MailTrace, rowOf } from './trace-model.ts';
 import { mergeParts } from './trace-parts.ts';
@@ -48,6 +49,7 @@ export interface MailPage {
 
 interface Explained {
   readonly timeline: readonly TimelineEntry[];
+  readonly hops: readonly Hop[];
   /** The explanation of the outcome for each recipient, in the order of the decision. */
   readonly answers: readonly PlainAnswer[];
 }
@@ -175,7 +177,8 @@ export function clusterTraces(queryGateways: QueryGateways, view: TraceView = UN
       if (!visible) return { mail: null, silent: fetched.silent };
       const mail = buildTrace(spoolId, visible);
       const answers = mail.decision?.recipients.map(explainOutcome) ?? [];
-      return { mail: { ...mail, timeline: timelineOf(visible), answers, gateways }, silent: fetched.silent };
+      const explained = { timeline: timelineOf(visible), hops: hopsOf(visible), answers };
+      return { mail: { ...mail, ...explained, gateways }, silent: fetched.silent };
     },
   };
 }

@@ -8,7 +8,7 @@ import { read, router } from '#node/admin/server/api/trpc.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { type ClusterTraces, type MailPage, mergeUnreachable } from './cluster-traces.ts';
 import { FLOW_RANGES, flowQuery } from './flow-steps.ts';
-import { MAIL_STATES } from './trace-model.ts';
+import { MAIL_STATES } from './message-status.ts';
 import { ROWS_MAX, TEXT_CHARS_MAX, traceFilters } from './trace-query.ts';
 import type { TraceSearch } from './trace-search.ts';
 

@@ -6,11 +6,8 @@
 
 import type { Verdict } from '#domain/mail/verdict.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
+import type { MailState, MessageStatus, RecipientStatus } from './message-status.ts';
 import type { MailboxRecord } from './trace-records.ts';
-
-/** In order of precedence, so that a row shows the state that most needs attention. */
-export const MAIL_STATES = ['in-line', 'held', 'returned', 'sending', 'sent', 'deleted'] as const;
-export type MailState = (typeof MAIL_STATES)[number];
 
 export interface DeliveryAttempt {
   readonly atMs: number;
@@ -30,6 +27,7 @@ export interface CopyTrace {
   readonly deliverTo: string;
   /** As recorded by the pipeline, for example `S/MIME, encrypted and signed`. */
   readonly protection: string;
+  readonly status: RecipientStatus;
   readonly attempts: readonly DeliveryAttempt[];
 }
 
@@ -57,6 +55,8 @@ export interface RecipientTrace {
   readonly reasons: readonly string[];
   /** The same reasons as codes. Absent in traces of earlier versions and where the rules did not decide. */
   readonly reasonCodes?: readonly Reason[] | undefined;
+  readonly status: RecipientStatus;
+  /** The pipeline's result. Here `delivered` means only that the message was queued; see `status`. */
   readonly end: 'delivered' | 'deleted' | 'hold' | 'back-to-sender';
   readonly why: string;
   readonly copies: readonly CopyTrace[];
@@ -101,11 +101,24 @@ export interface MailTrace {
   readonly reports: readonly {
     readonly queueId: string;
     readonly recipients: readonly string[];
+    readonly status: RecipientStatus;
     readonly attempts: readonly DeliveryAttempt[];
   }[];
   /** Who replayed the decision, and when. */
   readonly looks: readonly { readonly atMs: number; readonly by: string }[];
   readonly state: MailState;
+  readonly status: MessageStatus;
+  /** One entry for each recipient, also before the decision. */
+  readonly outcomes: readonly RecipientOutcome[];
+}
+
+export interface RecipientOutcome {
+  readonly recipient: string;
+  readonly status: RecipientStatus;
+  /** The rule that decided; null if none did. */
+  readonly rule: string | null;
+  /** The protection of each copy for this recipient. Empty if none was queued. */
+  readonly protections: readonly string[];
 }
 
 /** A row in the message list. */
@@ -117,6 +130,8 @@ export interface MailRow {
   readonly zone: 'inside' | 'outside' | null;
   readonly sizeBytes: number;
   readonly state: MailState;
+  readonly status: MessageStatus;
+  readonly outcomes: readonly RecipientOutcome[];
   /** The distinct protections applied to its copies. */
   readonly protections: readonly string[];
   /** Its protection on arrival; null until the pipeline has examined it. */
@@ -132,23 +147,6 @@ interface ListedVerdict extends Pick<Verdict, 'signature' | 'encryption' | 'writ
   readonly signedAround?: true;
   /** The signature is intact, but the revocation status of its certificate could not be checked. */
   readonly revocationUnknown?: true;
-}
-
-function stateOfRecipient(r: RecipientTrace): MailState {
-  if (r.end === 'hold') return r.acts.some(({ act }) => act === 'dropped') ? 'deleted' : 'held';
-  if (r.end === 'back-to-sender') return 'returned';
-  if (r.end === 'deleted') return 'deleted';
-  const last = r.copies.map((copy) => copy.attempts.at(-1)?.outcome ?? 'waiting');
-  if (last.includes('failed')) return 'returned';
-  if (last.includes('stopped')) return 'held';
-  if (last.length > 0 && last.every((outcome) => outcome === 'deleted')) return 'deleted';
-  return last.every((outcome) => outcome === 'delivered' || outcome === 'deleted') ? 'sent' : 'sending';
-}
-
-export function stateOf(decision: MailTrace['decision']): MailState {
-  if (decision === null) return 'in-line';
-  const states = new Set(decision.recipients.map(stateOfRecipient));
-  return MAIL_STATES.find((state) => states.has(state)) ?? 'deleted';
 }
 
 /** Why it was not delivered. Traces record a rule's `backToSender` under the same code as a message that matches no rule. */
@@ -167,6 +165,8 @@ export function rowOf(mail: MailTrace): MailRow {
     zone: mail.session?.zone ?? null,
     sizeBytes: mail.sizeBytes,
     state: mail.state,
+    status: mail.status,
+    outcomes: mail.outcomes,
     protections: [...new Set(copies.map((copy) => copy.protection))],
     verdict: verdict
       ? {

@@ -12,7 +12,7 @@ import type { TriedMails } from '#node/admin/features/policy/records/try-draft.t
 import { INACTIVE_MAX, inactiveSummarySchema } from '#node/pki/validation/inactive-certificates.ts';
 import { AUTHORITIES_MAX, seenSchema } from '#node/pki/validation/untrusted-authorities.ts';
 import { flowQuerySchema, flowStepsSchema } from './flow-steps.ts';
-import { MAIL_STATES } from './trace-model.ts';
+import { MAIL_STATES } from './message-status.ts';
 import { mailPartsSchema } from './trace-records.ts';
 import { PROTECTION_FILTERS } from './trace-terms.ts';
 

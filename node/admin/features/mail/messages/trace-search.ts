@@ -7,7 +7,7 @@
  */
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { formatTimeKey, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
-import type { MailState } from './trace-model.ts';
+import type { MailState } from './message-status.ts';
 import {
   type Direction,
   directionOf,

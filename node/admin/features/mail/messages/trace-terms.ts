@@ -1,7 +1,6 @@
 /** The search terms of a message: pairs of field and lower-case value. Pure. */
 
 import { buildTrace } from './build-trace.ts';
-import { stateOf } from './trace-model.ts';
 import type { MailParts } from './trace-records.ts';
 
 /** The protection with which a copy left. `untouched`: unchanged, and possibly protected by its sender. */
@@ -48,7 +47,7 @@ export function termsOf(parts: MailParts): Set<string> {
     ...(decided?.recipients.flatMap((r) => [r.recipient, ...r.copies.map(({ deliverTo }) => deliverTo)]) ??
       []),
   ]);
-  const terms = new Set([termOf('state', stateOf(buildTrace('', parts).decision))]);
+  const terms = new Set([termOf('state', buildTrace('', parts).state)]);
   const add = (field: TermField, value: string | null | undefined): void => {
     if (value) terms.add(termOf(field, value));
   };

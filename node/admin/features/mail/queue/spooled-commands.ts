@@ -45,8 +45,9 @@ export async function applyToSpooled(
   const { actor, reason } = by;
   const recipients = pendingRecipients(mail);
   const holdId = mail.holdId ?? holdIdOf(spoolId, recipients);
+  const atMs = Date.now(); // Earlier than the decision that the action causes.
   const traceAction = (done: HeldActRecord['act']): CommandOutcome => {
-    const record = { act: done, atMs: Date.now(), spoolId, holdId, recipients, by: actor, reason };
+    const record = { act: done, atMs, spoolId, holdId, recipients, by: actor, reason };
     ports.journal.write({ event: 'acted', ...record } satisfies HeldActRecord);
     return 'done';
   };

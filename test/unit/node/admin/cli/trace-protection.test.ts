@@ -25,32 +25,43 @@ it('shows how a protected message arrived, and how any other message was sent', 
   assert.equal(describeProtection({ verdict, protections: ['clear'] }), 'written in webmail');
 });
 
-it('shows a message as queued, never as delivered, while the next hop does not accept it', async () => {
+it('shows a message as deferred, never as delivered, while the next hop does not accept it', async () => {
   const bob = ['bob@partner.example'];
   const moment = { atMs: 0, afterMs: 0, recipients: bob, host: '', answer: '', by: '', reason: '' };
   const timeline = [
     { ...moment, what: 'queued' },
     { ...moment, what: 'attempt-deferred', answer: 'ECONNREFUSED' },
   ];
-  const copy = { queueId: 'q', deliverTo: 'bob@partner.example', protection: 'smime' };
+  const copy = { queueId: 'q', deliverTo: 'bob@partner.example', protection: 'smime', status: 'deferred' };
   const recipient = {
     recipient: 'bob@partner.example',
     rule: 'All',
     reasons: [],
     end: 'delivered',
+    status: 'deferred',
     why: '',
     acts: [],
   };
   const verdict = { encryption: 'opened', signature: 'not-verified', problem: 'around-encryption' };
   const decision = { verdict, stages: [], recipients: [{ ...recipient, copies: [copy] }] };
   const answers = [{ kind: 'encrypted', method: 'smime', rule: 'All' }];
-  const facts = { spoolId: 'a', atMs: 0, sender: null, sizeBytes: 1, session: null, gateways: [], looks: [] };
+  const facts = {
+    spoolId: 'a',
+    atMs: 0,
+    sender: null,
+    sizeBytes: 1,
+    session: null,
+    gateways: [],
+    looks: [],
+    hops: [],
+    status: 'deferred',
+  };
   const mail = { ...facts, decision, timeline, answers };
   const { isOk, text } = await runWith(() => ({ mail, silent: [] }), 'trace', 'a');
   const printed = text.split('\n');
   assert.equal(isOk, true);
   assert.ok(printed.includes('protection on arrival: decrypted, signed outside the encryption'));
-  assert.ok(printed.includes('bob@partner.example: queued'));
+  assert.ok(printed.includes('bob@partner.example: deferred'));
   assert.match(printed.at(-1) ?? '', /^1970-01-01 00:00:00 .* deferred: ECONNREFUSED/);
   assert.ok(printed.includes('  Encrypted with S/MIME, as required by the rule "All".'));
   assert.doesNotMatch(printed.join('\n'), /delivered/);
@@ -62,12 +73,23 @@ it('names no rule where none has decided', async () => {
     rule: null,
     reasons: [],
     end: 'deleted',
+    status: 'deleted',
     why: '',
     copies: [],
   };
   const verdict = { encryption: 'none', signature: 'none' };
   const decision = { verdict, stages: [], recipients: [{ ...recipient, acts: [] }] };
-  const facts = { spoolId: 'a', atMs: 0, sender: null, sizeBytes: 1, session: null, gateways: [], looks: [] };
+  const facts = {
+    spoolId: 'a',
+    atMs: 0,
+    sender: null,
+    sizeBytes: 1,
+    session: null,
+    gateways: [],
+    looks: [],
+    hops: [],
+    status: 'deferred',
+  };
   for (const [kind, sentence] of [
     ['deleted', 'Discarded.'],
     ['not-asked', 'Not encrypted: no rule requires it.'],
@@ -78,4 +100,16 @@ it('names no rule where none has decided', async () => {
     assert.ok(text.split('\n').includes(`  ${sentence}`), text);
     assert.doesNotMatch(text, /by rule|^stages/m);
   }
+});
+
+it('tells a queue entry on hold from a quarantined message, also in the filter', async () => {
+  const facts = { atMs: 0, sender: null, recipients: [], state: 'held', protections: [], gateways: [] };
+  const rows = ['on-hold', 'quarantined'].map((status, n) => ({ ...facts, spoolId: `id${n}`, status }));
+  const listed = async (...words: string[]) =>
+    (await runWith(() => ({ rows, next: null, silent: [] }), 'trace', ...words)).text.match(
+      /on hold|quarantined/g,
+    );
+  assert.deepEqual(await listed('--state', 'held'), ['on hold', 'quarantined']);
+  assert.deepEqual(await listed('--state', 'on-hold'), ['on hold']);
+  assert.deepEqual(await listed('--state', 'quarantined'), ['quarantined']);
 });

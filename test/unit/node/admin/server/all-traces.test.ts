@@ -8,8 +8,8 @@ import {
   type GatewayResponse,
   type QueryGateways,
 } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { MailState } from '#node/admin/features/mail/messages/message-status.ts';
 import { listMessages } from '#node/admin/features/mail/messages/messages-router.ts';
-import type { MailState } from '#node/admin/features/mail/messages/trace-model.ts';
 import { withRecords } from '#node/admin/features/mail/messages/trace-parts.ts';
 import type { TraceResponseSource } from '#node/admin/features/mail/messages/trace-query.ts';
 import { type MailParts, NO_PARTS, readTraceLine } from '#node/admin/features/mail/messages/trace-records.ts';

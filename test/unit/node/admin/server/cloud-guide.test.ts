@@ -3,11 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { hintOf } from '#domain/mail/cloud-setup/reply-hints.ts';
 import { findingOf } from '#node/admin/features/mail/cloud/test-message.ts';
-import type {
-  DeliveryAttempt,
-  MailState,
-  MailTrace,
-} from '#node/admin/features/mail/messages/trace-model.ts';
+import type { MailState } from '#node/admin/features/mail/messages/message-status.ts';
+import type { DeliveryAttempt, MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 
 const attempt = (outcome: DeliveryAttempt['outcome'], answer: string, atMs = 1): DeliveryAttempt => ({
   atMs,

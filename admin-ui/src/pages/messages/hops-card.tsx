@@ -1,0 +1,54 @@
+/** The TLS of each connection over which a message travelled. */
+import { useTranslation } from 'react-i18next';
+import type { MessageTrace } from '../../api/types.ts';
+import { Surface } from '../../components/layout.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { Table } from '../../components/table.tsx';
+import { Caption, LongText, StatusBadge } from '../../components/text.tsx';
+
+type Hop = MessageTrace['hops'][number];
+
+export function HopsCard({ mail: { hops, session, recipients } }: { mail: MessageTrace }) {
+  const { t } = useTranslation();
+  if (hops.length === 0) return null;
+  const verificationOf = ({ direction, tls, verifiedBy }: Hop): string | null => {
+    if (direction === 'out') return tls && t(`hops.verifiedBy.${verifiedBy ?? 'none'}`);
+    const name = session?.device?.name ?? session?.cloud;
+    return name === undefined ? t('hops.anonymous') : t('hops.authenticated', { name });
+  };
+  const columns: Column<Hop>[] = [
+    {
+      label: t('hops.hop'),
+      value: ({ host }) => host,
+      render: (hop) => (
+        <>
+          <LongText>{t(`hops.${hop.direction}`, { host: hop.host })}</LongText>
+          {hop.direction === 'out' && (recipients.length > 1 || hop.recipients[0] !== recipients[0]) && (
+            <Caption long>{hop.recipients.join(', ')}</Caption>
+          )}
+        </>
+      ),
+    },
+    {
+      label: 'TLS',
+      value: ({ tls }) => tls?.protocol ?? null,
+      render: ({ tls }) => (
+        <>
+          <StatusBadge tone={tls ? 'calm' : 'warn'}>{tls?.protocol ?? t('hops.noTls')}</StatusBadge>
+          {tls && <Caption long>{tls.cipher}</Caption>}
+        </>
+      ),
+    },
+    { label: t('hops.verification'), value: verificationOf },
+  ];
+  return (
+    <Surface title={t('hops.title')} flush>
+      <Table
+        name={t('hops.title')}
+        rows={hops}
+        columns={columns}
+        rowKey={(hop) => String(hops.indexOf(hop))}
+      />
+    </Surface>
+  );
+}

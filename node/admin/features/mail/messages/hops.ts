@@ -1,0 +1,51 @@
+/** The connections over which a message travelled, each with its TLS. Pure. */
+
+import type { MailParts, Sent } from './trace-records.ts';
+
+export interface Hop {
+  /** `in`: to the gateway. `out`: from the gateway to the next server. */
+  readonly direction: 'in' | 'out';
+  readonly atMs: number;
+  readonly host: string;
+  readonly recipients: readonly string[];
+  /** Null if the connection was not encrypted. */
+  readonly tls: { readonly protocol: string; readonly cipher: string } | null;
+  /** How the gateway verified the next server's certificate. Null if it did not, and for an incoming connection. */
+  readonly verifiedBy: 'dane' | 'mta-sts' | 'certificate' | 'fingerprint' | null;
+}
+
+const PROOFS = ['dane', 'mta-sts', 'certificate'] as const;
+
+function tlsOf(text: string | null): Hop['tls'] {
+  if (!text) return null;
+  const [protocol = '', ...cipher] = text.split(' ');
+  return { protocol, cipher: cipher.join(' ') };
+}
+
+/** Lists only completed transfers of the message itself. The record of a deferral does not say whether TLS was used. */
+export function hopsOf({ received, decided, sent }: MailParts): Hop[] {
+  const copies = decided?.recipients.flatMap((recipient) => recipient.copies) ?? [];
+  const protections = new Map(copies.map(({ queueId, protection }) => [queueId, protection]));
+  const verificationOf = ({ queueId, proof, tls }: Sent): Hop['verifiedBy'] => {
+    if (!tls) return null;
+    if (protections.get(queueId) === 'webmail') return 'fingerprint'; // A webmail server's certificate is always pinned.
+    return PROOFS.find((one) => one === proof) ?? null;
+  };
+  const hops = sent
+    .filter(({ event, queueId }) => event === 'delivered' && (!decided || protections.has(queueId)))
+    .map(
+      (record): Hop => ({
+        direction: 'out',
+        atMs: record.atMs,
+        host: record.nextHop,
+        recipients: record.recipients,
+        tls: tlsOf(record.tls),
+        verifiedBy: verificationOf(record),
+      }),
+    );
+  // A message written in webmail or the reply portal did not arrive by SMTP.
+  if (!received || decided?.verdict.writtenIn) return hops;
+  const { atMs, helo, peer, recipients, tls } = received;
+  const host = `${helo}[${peer}]`;
+  return [{ direction: 'in', atMs, host, recipients, tls: tlsOf(tls), verifiedBy: null }, ...hops];
+}

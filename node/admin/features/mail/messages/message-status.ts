@@ -1,0 +1,108 @@
+/** The one status of each recipient, and of the message as a whole. Every list, page and command shows these. Pure. */
+
+import { QUARANTINED } from '#node/storage/queue/queue-state.ts';
+
+/** In order of precedence: a message has the status of the recipient who most needs attention. */
+const RECIPIENT_STATUSES = [
+  'processing',
+  'quarantined',
+  'on-hold',
+  'bounced',
+  'deferred',
+  'queued',
+  'deleted',
+  'recalled',
+  'delivered',
+] as const;
+
+/** `delivered`: the next server has accepted it. `queued`: an attempt is due. `recalled`: removed unread from webmail. */
+export type RecipientStatus = (typeof RECIPIENT_STATUSES)[number];
+
+export const MESSAGE_STATUSES = [...RECIPIENT_STATUSES, 'partly-delivered'] as const;
+/** `delivered`: to every recipient. `partly-delivered`: to some, and deleted or recalled for the others. */
+export type MessageStatus = (typeof MESSAGE_STATUSES)[number];
+
+export const MAIL_STATES = ['in-line', 'held', 'returned', 'sending', 'sent', 'deleted'] as const;
+/** A group of statuses. `held` covers both the quarantine and queue entries on hold. */
+export type MailState = (typeof MAIL_STATES)[number];
+
+export const STATE_BY_STATUS: Readonly<Record<MessageStatus, MailState>> = {
+  processing: 'in-line',
+  quarantined: 'held',
+  'on-hold': 'held',
+  bounced: 'returned',
+  deferred: 'sending',
+  queued: 'sending',
+  deleted: 'deleted',
+  recalled: 'sent',
+  delivered: 'sent',
+  'partly-delivered': 'sent',
+};
+
+const STATUS_BY_OUTCOME = {
+  delivered: 'delivered',
+  failed: 'bounced',
+  deleted: 'deleted',
+  deferred: 'deferred',
+  stopped: 'on-hold',
+  resumed: 'queued',
+} as const;
+
+interface Attempt {
+  readonly outcome: keyof typeof STATUS_BY_OUTCOME;
+  readonly answer: string;
+}
+
+const FINAL_OUTCOMES = ['delivered', 'failed', 'deleted'] as const;
+
+/**
+ * The status of a queue entry for one address. A final outcome stands, even if a command that raced with it, or a
+ * gateway that had already lost the message, was recorded later.
+ */
+export function deliveryStatus(attempts: readonly Attempt[]): RecipientStatus {
+  const final = FINAL_OUTCOMES.find((one) => attempts.some(({ outcome }) => outcome === one));
+  if (final) return STATUS_BY_OUTCOME[final];
+  const last = attempts.at(-1);
+  if (!last) return 'queued';
+  // `send` quarantines a rejected message whose bounce would reach a forged sender.
+  const isQuarantined = last.outcome === 'stopped' && last.answer.startsWith(QUARANTINED);
+  return isQuarantined ? 'quarantined' : STATUS_BY_OUTCOME[last.outcome];
+}
+
+interface DecidedRecipient {
+  readonly recipient: string;
+  readonly end: 'delivered' | 'deleted' | 'hold' | 'back-to-sender';
+  readonly why: string;
+  readonly copies: readonly { readonly deliverTo: string; readonly status: RecipientStatus }[];
+  readonly acts: readonly { readonly atMs: number; readonly act: string }[];
+  readonly mailbox?: readonly { readonly act: string }[];
+}
+
+export function recipientStatus(decided: DecidedRecipient, decidedAtMs: number): RecipientStatus {
+  const { recipient, end, why, copies, acts, mailbox = [] } = decided;
+  if (end === 'back-to-sender') return 'bounced';
+  if (end === 'deleted') return 'deleted';
+  if (end === 'hold') {
+    if (acts.some(({ act }) => act === 'dropped')) return 'deleted';
+    const isReleased = acts.some(({ atMs }) => atMs > decidedAtMs);
+    return isReleased || why === 'lookup-pending' ? 'processing' : 'quarantined';
+  }
+  if (mailbox.some(({ act }) => act === 'taken-back')) return 'recalled';
+  // An extra copy, such as one for the archive, says nothing about whether the recipient has the message.
+  const own = copies.filter(({ deliverTo }) => deliverTo === recipient);
+  return mostUrgent((own.length > 0 ? own : copies).map(({ status }) => status)) ?? 'deleted';
+}
+
+/** `copies` are the statuses of all queue entries, so that an extra copy that is stuck or has bounced shows too. */
+export function messageStatus(
+  recipients: readonly RecipientStatus[],
+  copies: readonly RecipientStatus[],
+): MessageStatus {
+  const undelivered = copies.filter((status) => status !== 'delivered' && status !== 'deleted');
+  const status = mostUrgent([...recipients, ...undelivered]) ?? 'deleted';
+  const isWithdrawn = status === 'deleted' || status === 'recalled';
+  return isWithdrawn && recipients.includes('delivered') ? 'partly-delivered' : status;
+}
+
+const mostUrgent = (statuses: readonly RecipientStatus[]): RecipientStatus | undefined =>
+  RECIPIENT_STATUSES.find((status) => statuses.includes(status));
