@@ -97,7 +97,7 @@ describe('a cluster of two', () => {
       WITHIN_MS,
       () => cluster.output(),
     );
-    await first.arrival(target, ({ text }) => text.includes('Test: test on gw-2'));
+    await first.arrival(target, ({ text }) => text.includes('Alert test on gw-2'));
     await first.admin.change('system.setRunLevel', { level: 'stopped', reason });
     assert.equal(await test(), 'this gateway is stopped, and no other gateway can send the email');
   });

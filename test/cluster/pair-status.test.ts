@@ -98,7 +98,9 @@ const delivered = (to: string): string[] =>
 async function sentOnce(code: string, name = ''): Promise<void> {
   const counts = (): number[] => [
     hooked.filter((one) => one.event === 'raised' && one.id.endsWith(`${code} ${name}`.trim())).length,
-    delivered(TEAM).filter((mail) => mail.includes(`\nCritical: ${code} on`)).length,
+    delivered(TEAM).filter((mail) =>
+      new RegExp(`\nCritical: .*\r?\nAlert ${code} on`).test(mail.replace(/=\r?\n/g, '')),
+    ).length,
   ];
   await until(
     () => counts().every((count) => count > 0),

@@ -1,14 +1,20 @@
 /** The signed-in operator, their permissions and their second factors. */
+
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import { createContext, useContext } from 'react';
 import { api } from '../api/client.ts';
 import { SESSION_KEY } from '../api/query-client.ts';
 import type { SessionState } from '../api/types.ts';
+import { setTimeZone } from '../components/time-zone.ts';
 
 export function useSessionQuery() {
   return useQuery({
     queryKey: SESSION_KEY,
-    queryFn: (): Promise<SessionState | null> => api.session.current.query(),
+    async queryFn(): Promise<SessionState | null> {
+      const session = await api.session.current.query();
+      if (session) setTimeZone(session.timeZone);
+      return session;
+    },
   });
 }
 

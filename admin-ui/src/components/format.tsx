@@ -6,6 +6,7 @@ import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { VIEWED_AT } from '../api/past.ts';
 import { regionalLocale } from './regional-locale.ts';
+import { timeZone } from './time-zone.ts';
 
 const STEPS: readonly [Intl.RelativeTimeFormatUnit, number][] = [
   ['day', 86_400_000],
@@ -23,8 +24,9 @@ const dateFormats = new Map<string, Intl.DateTimeFormat>();
 
 /** Formats a time in the UI's locale and the gateway's time zone. */
 export function formatTime(atMs: number, options: Intl.DateTimeFormatOptions): string {
-  const key = JSON.stringify([i18next.language, options]);
-  const format = dateFormats.get(key) ?? new Intl.DateTimeFormat(locale(), options);
+  const key = JSON.stringify([i18next.language, timeZone(), options]);
+  const format =
+    dateFormats.get(key) ?? new Intl.DateTimeFormat(locale(), { timeZone: timeZone(), ...options });
   dateFormats.set(key, format);
   return format.format(atMs);
 }

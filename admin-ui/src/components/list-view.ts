@@ -1,5 +1,6 @@
 /** Searches, filters and sorts the rows of a list, and fetches and formats them for export as CSV. */
 import type { ReactNode } from 'react';
+import { timeZone, toWallTime } from './time-zone.ts';
 
 export type Cell = string | number | null;
 
@@ -43,7 +44,7 @@ export interface ListView {
 
 export function textOf<Row>(column: Column<Row>, row: Row): string {
   const value = column.value(row) ?? '';
-  return column.isTime && typeof value === 'number' ? new Date(value).toISOString() : String(value);
+  return column.isTime && typeof value === 'number' ? toWallTime(value).replace('T', ' ') : String(value);
 }
 
 /** Every search word must occur in some column. Empty cells sort last in both directions. */
@@ -84,7 +85,7 @@ export function toCsv<Row>(rows: readonly Row[], columns: readonly Column<Row>[]
   const cell = (column: Column<Row>, row: Row): string =>
     typeof column.value(row) === 'number' ? number(textOf(column, row)) : quoted(textOf(column, row));
   const lines = [
-    columns.map(({ label }) => quoted(label)),
+    columns.map(({ label, isTime }) => quoted(isTime ? `${label} (${timeZone()})` : label)),
     ...rows.map((row) => columns.map((c) => cell(c, row))),
   ];
   return `\uFEFF${lines.map((cells) => `${cells.join(separator)}\r\n`).join('')}`;

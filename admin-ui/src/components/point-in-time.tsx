@@ -5,14 +5,13 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { TextField } from './fields.tsx';
 import { BodyText } from './text.tsx';
+import { fromWallTime, toWallTime } from './time-zone.ts';
 
-const MINUTE_MS = 60_000;
-
-/** Formats a moment for a `datetime-local` input: local time without an offset. */
+/** Formats a moment for a `datetime-local` input. */
 function localTime(moment: string): string {
   const time = new Date(moment);
   if (/^\d*(@|$)/.test(moment) || Number.isNaN(time.getTime())) return '';
-  return new Date(time.getTime() - time.getTimezoneOffset() * MINUTE_MS).toISOString().slice(0, 16);
+  return toWallTime(time.getTime()).slice(0, 16);
 }
 
 interface PointInTimeFieldsProps {
@@ -31,7 +30,7 @@ export function PointInTimeFields({ label, initial, onChange }: PointInTimeField
   });
   const update = (time: string, position: string): void => {
     setInputs({ time, position });
-    const atMs = new Date(time).getTime();
+    const atMs = fromWallTime(time);
     onChange(Number.isNaN(atMs) ? position : new Date(atMs).toISOString());
   };
   return (

@@ -3,8 +3,10 @@
  *
  * Stream `first-run/<node>`. A null answer means that the question was skipped.
  */
+
 import { z } from 'zod';
 import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
+import { isTimeZone } from '#domain/policy/local-time.ts';
 import { RULE_SET_TEMPLATES } from '#domain/policy/rule-set-templates.ts';
 
 export const firstRunStream = (node: string): string => `first-run/${node}`;
@@ -22,6 +24,7 @@ const server = { host, port, tls: z.enum(['none', 'opportunistic', 'mandatory', 
 
 export const answersSchema = z.strictObject({
   hostname: host.nullish(),
+  timeZone: z.string().refine(isTimeZone, 'a time zone such as Europe/Berlin').nullish(),
   domains: z.array(word).min(1).max(LIST_MAX).nullish(),
   mailServer: z
     .discriminatedUnion('kind', [

@@ -1,5 +1,7 @@
 /** The text of a rule alert: a message's addresses, rules, time and trace id, never any of its content. Pure. */
+
 import type { Language } from '#domain/kernel/language.ts';
+import { formatZonedTime } from './date-format.ts';
 import { applyCustomText, type NoticeText } from './notice-template.ts';
 import { noticeTexts } from './notice-texts.ts';
 
@@ -9,6 +11,7 @@ export interface AlertFacts {
   readonly sender: string | null;
   readonly recipients: readonly { readonly address: string; readonly rule: string }[];
   readonly receivedAtMs: number;
+  readonly timeZone: string;
   readonly traceId: string;
   /** The custom text of the mail domain that receives the alert. */
   readonly own?: NoticeText | undefined;
@@ -22,6 +25,7 @@ export function alertText(facts: AlertFacts): NoticeText {
     .map(({ address, rule }) => `  ${address}\n    ${t('ruleAlert.rule', { name: rule })}`)
     .join('\n');
   const sender = facts.sender ?? t('ruleAlert.noSender');
+  const timeOf = (atMs: number): string => formatZonedTime(atMs, facts.language, facts.timeZone);
   const time = timeOf(facts.receivedAtMs);
   const paragraphs = [
     t('ruleAlert.greeting'),
@@ -37,5 +41,3 @@ export function alertText(facts: AlertFacts): NoticeText {
   const { count, untilMs } = facts.pause;
   return { ...notice, text: `${notice.text}\n\n${t('ruleAlert.pause', { count, time: timeOf(untilMs) })}` };
 }
-
-const timeOf = (atMs: number): string => `${new Date(atMs).toISOString().slice(0, 19).replace('T', ' ')} UTC`;

@@ -6,9 +6,9 @@
  */
 
 import type { Language } from '#domain/kernel/language.ts';
+import { formatDay } from '#domain/partners/notices/date-format.ts';
 import { applyCustomText, type NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
-import { formatDay } from './date-format.ts';
 import { type PasswordProblem, spokenDigits } from './password-form.ts';
 
 /** `files` is the password for attachments that were delivered separately through webmail. */

@@ -3,7 +3,7 @@
  */
 import type { Language } from '#domain/kernel/language.ts';
 import { isolated } from '#domain/kernel/text/bidi.ts';
-import { formatDateTime, formatDay, formatSize } from '#domain/partners/pdf/date-format.ts';
+import { formatDay, formatSize, formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import { noticeTexts } from '../notices/notice-texts.ts';
 
 export interface WebmailNotice {
@@ -164,21 +164,22 @@ interface Receipt {
   readonly subject: string;
   readonly recipient: string;
   readonly writtenAtMs: number;
+  readonly timeZone: string;
   readonly atMs: number;
 }
 
 /** Reports to the sender what happened to a message. */
 export function receiptNotice(
   language: Language,
-  { news: kind, subject, recipient, writtenAtMs, atMs }: Receipt,
+  { news: kind, subject, recipient, writtenAtMs, atMs, timeZone }: Receipt,
 ): WebmailNotice & { readonly fromName: string } {
   const t = noticeTexts(language);
   const title = t(`receipt.subjects.${kind}`);
   const text = t(`receipt.texts.${kind}`, {
     quotedSubject: subject === '' ? '' : t('quotedSubject', { subject }),
     recipient,
-    sentOn: formatDay(writtenAtMs, language),
-    time: formatDateTime(atMs, language),
+    sentOn: formatDay(writtenAtMs, language, timeZone),
+    time: formatZonedTime(atMs, language, timeZone),
   });
   return {
     fromName: t('receipt.fromName'),

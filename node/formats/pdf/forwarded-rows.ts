@@ -1,7 +1,7 @@
 /** The heading of a forwarded message. */
 
 import type { Language } from '#domain/kernel/language.ts';
-import { formatDateField } from '#domain/partners/pdf/date-format.ts';
+import { formatDateField } from '#domain/partners/notices/date-format.ts';
 import type { MailContent } from '#domain/partners/pdf/mail-content.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 

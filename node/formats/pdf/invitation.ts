@@ -5,7 +5,7 @@
  */
 import ICAL from 'ical.js';
 import type { Language } from '#domain/kernel/language.ts';
-import { formatDateRange } from '#domain/partners/pdf/date-format.ts';
+import { formatDateRange } from '#domain/partners/notices/date-format.ts';
 import type { PdfLabels } from '#domain/partners/pdf/standard-texts.ts';
 
 /** One meeting takes a few kilobytes; anything larger is a whole calendar. */

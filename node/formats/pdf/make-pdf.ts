@@ -5,7 +5,7 @@
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import { formatDateField, formatDay } from '#domain/partners/pdf/date-format.ts';
+import { formatDateField, formatDay } from '#domain/partners/notices/date-format.ts';
 import { type MailContent, mailContent } from '#domain/partners/pdf/mail-content.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { TextValues } from '#domain/partners/pdf/template.ts';

@@ -308,6 +308,7 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
       ),
       render: settings.render !== undefined,
       extensions: settings.extensions,
+      timeZone: settings.timeZone,
       hidesInternalHosts: settings.protect.hideInternalHosts,
       decryptAddress: settings.protect.decryptAddress,
       recordsDecisions: records !== null,

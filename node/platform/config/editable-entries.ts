@@ -18,7 +18,7 @@ export const NETWORK_ENTRIES: readonly string[] = words(`
   service.name service.addresses service.interface service.routerId service.priority
   fetch.allowPrivate fetch.resolver fetch.proxy health web.crl validate.ocsp portal publish`);
 export const SYSTEM_ENTRIES: readonly string[] = words(`
-  web.address web.port web.tls web.trustedProxies web.proxyProtocol receive.freeBytesMin
+  timeZone web.address web.port web.tls web.trustedProxies web.proxyProtocol receive.freeBytesMin
   protect.workers protect.mailTimeoutMs protect.workerMemoryMb protect.lookupWaitMs protect.onLookupFailure
   protect.decisionsKeptDays protect.tracesKeptDays
   spool.shadow spool.selfFenceGraceMs cluster.takeoverAfterMs cluster.offlineLimitMs

@@ -6,6 +6,7 @@
 
 import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
+import { isTimeZone } from '#domain/policy/local-time.ts';
 import { clusterSettings } from './cluster-settings.ts';
 import { hsmSettings } from './hsm-settings.ts';
 import { alertSettings, logSettings } from './monitoring-settings.ts';
@@ -96,6 +97,8 @@ export const settingsSchema = z.strictObject({
     .default('gateway-1'),
   /** The fully qualified name used in EHLO and in Received fields. */
   hostname: z.string().default('gateway.example.org'),
+  /** For the admin UI, reports and notices. See `timeZoneOf`. */
+  timeZone: z.string().refine(isTimeZone, 'a time zone such as Europe/Berlin').optional(),
   data: filePath.default('data'),
   /** A secret shared by gateways that are not clustered, so that they can trust each other's status fields. */
   statusKeyFile: filePath.optional(),

@@ -90,7 +90,7 @@ it('sends that alert by email and by a signed webhook', async () => {
     reason: 'on call',
   });
   const mail = await gateway.arrival(TEAM, (one) => one.text.includes('syslog-away'));
-  assert.match(mail.text, /Subject: Sealgate test-gateway: /);
+  assert.match(mail.text, /Subject: \[Sealgate test-gateway\] Warning: [A-Z]\w+ \w+ /);
   await until(() => hooked('raised').length > 0, WAIT_MS, gateway.output);
   assert.equal(hooked('raised')[0]?.link, 'https://admin.example.org/system/alarms');
   assert.match(await metrics(), /^sealgate_alarms\{code="syslog-away",severity="amber"\} 1$/m);

@@ -46,10 +46,10 @@ describe('a list', () => {
 
   it('is exported so that a spreadsheet reads each cell literally and executes none', () => {
     assert.deepEqual(parse(toCsv(rows, columns, 'en-GB'), { bom: true }), [
-      ['Name', 'Site', 'Time'],
-      ['printer 10', 'Köln', '1970-01-01T00:00:03.000Z'],
+      ['Name', 'Site', 'Time (UTC)'],
+      ['printer 10', 'Köln', '1970-01-01 00:00:03'],
       ['printer 9', 'Gouda', ''],
-      [`'=HYPERLINK("x"), or\nso`, 'Köln', '1970-01-01T00:00:01.000Z'],
+      [`'=HYPERLINK("x"), or\nso`, 'Köln', '1970-01-01 00:00:01'],
     ]);
   });
 

@@ -14,7 +14,7 @@ export interface Alert {
   readonly code: string;
   /** `red`: mail has stopped or the event log is at risk. `amber`: that is about to happen, or an operator has to act. */
   readonly severity: 'red' | 'amber';
-  /** The parameters of the texts; never a secret. `name` distinguishes alerts with the same code. `context` selects a variant of the texts, such as `what_full`, as in i18next. */
+  /** The parameters of the texts; never a secret. `day` is an ISO date, and `time` has the form `2026-03-02 08:15:00 UTC`. `name` distinguishes alerts with the same code. `context` selects a variant of the texts, such as `what_full`, as in i18next. */
   readonly facts: Readonly<Record<string, string | number>>;
   /** The problem and its remedy, in English. */
   readonly sentence: string;
@@ -183,10 +183,14 @@ function formatIn(key: Parameters<typeof format>[0], params: Alert['facts']): st
   return text === variant ? format(key, params) : text;
 }
 
+/** The problem alone, in English. */
+export const summaryOf = ({ code, facts }: Pick<Alert, 'code' | 'facts'>): string =>
+  formatIn(`${code as AlertCode}.what`, { ...facts, process: facts.name ?? '' });
+
 export function createAlert(severity: Alert['severity'], code: AlertCode, facts: Alert['facts'] = {}): Alert {
   const { command, commandIn: _, ...kind } = KINDS[code];
   const params = { ...facts, process: facts.name ?? '' };
-  const text = `${formatIn(`${code}.what`, params)}. ${formatIn(`${code}.do`, params)}`.trimEnd();
+  const text = `${summaryOf({ code, facts })}. ${formatIn(`${code}.do`, params)}`.trimEnd();
   const sentence = command === '' ? text : `${text} ${formatIn(`command.${code}`, params)}`;
   return { code, severity, facts, sentence, ...kind };
 }

@@ -6,9 +6,9 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { formatDateField, formatDay, formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
 import { carrierText } from '#domain/partners/pdf/carrier-mail.ts';
-import { formatDateField, formatDateTime, formatDay } from '#domain/partners/pdf/date-format.ts';
 import { effectiveTemplate } from '#domain/partners/pdf/effective-template.ts';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
@@ -166,7 +166,7 @@ export function templatePreview(given: PreviewRequest, nowMs: number): TemplateP
     case 'notice': {
       const password = { kind: 'told', text: SAMPLE_PASSWORD, isRenewed: false } as const;
       const recipients = [{ address: PARTNER, outcome: { kind: 'pdf', password } as const }];
-      const writtenAt = formatDateTime(nowMs, language);
+      const writtenAt = formatZonedTime(nowMs, language, 'UTC');
       const subject = PDF_LABELS[language].subject;
       const notice = senderNotice({ language, subject, writtenAt, recipients, stated: null });
       return { kind: 'text', subject: notice.subject, text: notice.text };

@@ -7,7 +7,7 @@
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { reportDomain } from '#domain/mail/notice.ts';
-import { formatDay } from '#domain/partners/pdf/date-format.ts';
+import { formatDay } from '#domain/partners/notices/date-format.ts';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import {
   currentPassword,

@@ -16,6 +16,7 @@ import { type ReceiptKind, receiptNotice } from '#domain/partners/webmail/notice
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
 import type { MessageMetadata } from '#node/partners/webmail/protocol/message-metadata.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
+import { timeZoneOf } from '#node/platform/config/time-zone.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
@@ -24,6 +25,7 @@ import type { ProtectContext } from '../context/context.ts';
 import { noticePieces, type WriteSystemMail } from '../notices/system-mail.ts';
 
 export interface SenderPorts extends Pick<ProtectContext, 'node' | 'hostname' | 'nowMs'> {
+  readonly settings: { readonly timeZone?: string | undefined };
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
   readonly models: Pick<ReadModels, 'people' | 'webmail'>;
   readonly write: WriteSystemMail;
@@ -81,7 +83,7 @@ async function updateStatus(
 }
 
 async function notify(
-  { models, write, hostname, node, nowMs }: SenderPorts,
+  { models, write, hostname, node, nowMs, settings }: SenderPorts,
   { item, recipient, atMs, about: metadata }: WebmailMessage,
   to: string,
   kind: ReceiptKind,
@@ -94,6 +96,7 @@ async function notify(
     atMs,
     subject: metadata?.subject ?? '',
     writtenAtMs: metadata?.atMs ?? atMs,
+    timeZone: timeZoneOf(settings),
   };
   await write({
     id: `webmail ${item} ${kind}`,

@@ -1,7 +1,7 @@
 /** The page for one message, and the related confirmation and error pages. */
 
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
-import { formatSize } from '#domain/partners/pdf/date-format.ts';
+import { formatSize } from '#domain/partners/notices/date-format.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { type PageContext, page, timeOf, tokenField } from '#node/partners/page-kit/frame.ts';

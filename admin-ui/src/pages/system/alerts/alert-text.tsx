@@ -1,9 +1,11 @@
 /** Translates an alert and links to the page where it can be resolved. */
+
 import { Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { Alert } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { formatDateTime, formatTime } from '../../../components/format.tsx';
 import { TextLink } from '../../../components/links.tsx';
 import { Notice } from '../../../components/notice.tsx';
 
@@ -28,7 +30,13 @@ export function alertText(
   { code, facts }: Pick<Alert, 'code' | 'facts'>,
   t: TFunction,
 ): { what: string; todo: string } {
-  const all = { ...facts, process: t(`process.${facts.name}`, '') };
+  const { day, time } = facts;
+  const all = {
+    ...facts,
+    process: t(`process.${facts.name}`, ''),
+    ...(day && { day: formatTime(Date.parse(`${day}`), { dateStyle: 'medium', timeZone: 'UTC' }) }),
+    ...(time && { time: formatDateTime(Date.parse(`${time}`.replace(' UTC', 'Z').replace(' ', 'T'))) }),
+  };
   return { what: t(`alarm.${code}.what`, all), todo: t(`alarm.${code}.do`, all) };
 }
 

@@ -3,6 +3,7 @@
  * and `book` is a rule set template.
  */
 
+import { timeZone } from '../../../components/time-zone.ts';
 import { splitList } from '../../../components/use-form.ts';
 import type { Answers, QuestionName, SetupState } from './use-setup.ts';
 
@@ -41,9 +42,10 @@ export const QUESTIONS: Readonly<Record<QuestionName, Question>> = {
   hostname: {
     initialValues: ({ answers, tryOut, hostname }) => ({
       hostname: answers.hostname ?? (tryOut ? '' : hostname),
+      timeZone: answers.timeZone ?? (tryOut ? Intl.DateTimeFormat().resolvedOptions().timeZone : timeZone()),
     }),
-    visibleFields: () => ['hostname'],
-    toAnswers: ({ hostname }) => ({ hostname }),
+    visibleFields: () => ['hostname', 'timeZone'],
+    toAnswers: (form) => ({ hostname: form.hostname, timeZone: form.timeZone }),
   },
   domains: {
     initialValues: ({ answers }) => ({ domains: answers.domains?.join(', ') ?? '' }),

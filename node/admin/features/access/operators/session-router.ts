@@ -1,10 +1,12 @@
 /** Procedures for the caller's own session: sign in and out, get the current operator, re-authenticate, change the password. */
+
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { actorOf, change, read, router } from '#node/admin/server/api/trpc.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
+import { timeZoneOf } from '#node/platform/config/time-zone.ts';
 import { hashPassword, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN } from './password.ts';
 import { sealTicket } from './sealed-values.ts';
 import { endSession, openSessions, sessionOf } from './sessions.ts';
@@ -46,6 +48,7 @@ export const sessionRouter = router({
         method: sessionOf(ctx.signIn.deps, ctx.caller.session?.id ?? '')?.method ?? null,
         isRecent: ctx.caller.session?.isRecent ?? false,
         allowed: [...ctx.caller.procedures],
+        timeZone: timeZoneOf(ctx.signIn.deps.settings),
         mailbox: ctx.caller.organisation === null && ctx.services.mailbox !== null,
       };
     },

@@ -21,7 +21,7 @@ export interface SignInDeps {
     status(): Promise<{ readonly writable: boolean }>;
     readonly offline: Pick<LedgerPort['offline'], 'status'>;
   };
-  readonly settings: { readonly node: string };
+  readonly settings: { readonly node: string; readonly timeZone?: string | undefined };
   readonly feed: Pick<ModelsFeed, 'reached'>;
   readonly models: { readonly signIn: SignInProjection };
   readonly keys: Pick<KeysPort, 'sealToken' | 'openToken'>;

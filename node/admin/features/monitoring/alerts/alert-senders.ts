@@ -59,17 +59,21 @@ export function createAlertSenders(deps: SenderDeps) {
     async send({ kind, target, sealed }: AlarmChannel, messages: readonly AlertMessage[]): Promise<void> {
       if (kind === 'webhook') return post(deps, await webhookOf(sealed ?? ''), messages);
       if (kind === 'syslog') return toSyslog(deps, target, messages);
-      return sendAlertEmail(deps, { to: target, subject: headline(messages), lines: linesOf(messages) });
+      return sendAlertEmail(deps, {
+        to: target,
+        subject: headline(messages),
+        lines: linesOf(messages, deps.settings),
+      });
     },
   };
 }
 
 async function post(
-  { fetch, nowMs }: SenderDeps,
+  { fetch, nowMs, settings }: SenderDeps,
   { url, secret, trust }: Webhook,
   alarms: readonly AlertMessage[],
 ): Promise<void> {
-  const body = Buffer.from(JSON.stringify({ text: linesOf(alarms).join('\n').trimEnd(), alarms }));
+  const body = Buffer.from(JSON.stringify({ text: linesOf(alarms, settings).join('\n').trimEnd(), alarms }));
   const timestamp = String(Math.floor(nowMs() / 1000));
   // A retry keeps its ID. A reminder repeats the previous body but needs a new ID.
   const idSalt = alarms.some(({ event }) => event === 'reminder') ? timestamp : '';

@@ -60,7 +60,7 @@ export function memberAlerts(cluster: ClusterGlance, copies: ShadowCounts | null
   ];
 }
 
-const formatTime = (ms: number): string => new Date(ms).toISOString().slice(0, 19).replace('T', ' ');
+const formatTime = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
 
 /** With a majority, the messages of a failed gateway are taken over within seconds. */
 function takeoverAlerts({ condition, members }: ClusterGlance, copies: ShadowCounts): Alert[] {

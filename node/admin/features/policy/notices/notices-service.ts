@@ -9,6 +9,7 @@ import { translations } from '#domain/mail/report-texts.ts';
 import { statusReport } from '#domain/mail/status.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
 import { alertText } from '#domain/partners/notices/alert.ts';
+import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import {
   ALL_DOMAINS,
   NOTICE_PLACEHOLDERS,
@@ -20,11 +21,11 @@ import {
   noticeTemplateDecider,
   noticeTemplateStream,
 } from '#domain/partners/notices/notice-template.ts';
-import { formatDateTime } from '#domain/partners/pdf/date-format.ts';
 import { senderNotice } from '#domain/partners/pdf/sender-notice.ts';
 import { PDF_LABELS } from '#domain/partners/pdf/standard-texts.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { timeZoneOf } from '#node/platform/config/time-zone.ts';
 
 export interface NoticePreviewRequest {
   readonly domain: string;
@@ -46,6 +47,7 @@ const NO_HEADER = parseHeader(new Uint8Array(0), 0);
 export function noticePreview(
   { domain, template, language, kind }: NoticePreviewRequest,
   nowMs: number,
+  timeZone = 'UTC',
 ): NoticeText {
   const own = template[language][kind];
   const internalDomain = domain === ALL_DOMAINS ? 'example.org' : domain;
@@ -57,13 +59,13 @@ export function noticePreview(
         { address: SAMPLE_RECIPIENT, outcome: { kind: 'smime', isSigned: true } as const },
         { address: `carol@${internalDomain}`, outcome: { kind: 'inside' } as const },
       ];
-      const writtenAt = formatDateTime(nowMs, language);
+      const writtenAt = formatZonedTime(nowMs, language, timeZone);
       return senderNotice({ language, subject: about, writtenAt, recipients, stated: null, own });
     }
     case 'alert': {
       const recipients = [{ address: SAMPLE_RECIPIENT, rule: '…' }];
       const traceId = 'gateway-1.1.01J…';
-      return alertText({ language, sender, recipients, receivedAtMs: nowMs, traceId, own });
+      return alertText({ language, sender, recipients, receivedAtMs: nowMs, timeZone, traceId, own });
     }
     case 'returned':
     case 'failed':
@@ -98,7 +100,10 @@ export function noticesService(deps: ServiceDeps) {
     async preview(
       request: NoticePreviewRequest,
     ): Promise<NoticeText & { readonly fromName?: string; readonly problems: readonly NoticeProblem[] }> {
-      return { ...noticePreview(request, deps.nowMs()), problems: noticeProblems(request.template) };
+      return {
+        ...noticePreview(request, deps.nowMs(), timeZoneOf(deps.settings)),
+        problems: noticeProblems(request.template),
+      };
     },
     async setTemplate({ domain: text, template }: { domain: string; template: NoticeTemplate }, by: Actor) {
       const domain = text === ALL_DOMAINS ? text : canonicalDomain(text);

@@ -88,9 +88,9 @@ interface SetupContext {
 
 /** The changes to `sealgate.yaml`. Listeners and routes that the answers do not mention are kept. */
 export function settingsFromAnswers(answers: Answers, context: SetupContext): EntryChange[] {
-  const { hostname, authority } = answers;
+  const { hostname, timeZone, authority } = answers;
   const currentEntry = valuesOf(context.text, context.shared);
-  const desired: Record<string, unknown> = hostname ? { hostname } : {};
+  const desired: Record<string, unknown> = { ...(hostname && { hostname }), ...(timeZone && { timeZone }) };
   if (authority?.kind === 'own' && context.namesAuthority) {
     desired['ca.commonName'] = authorityName(authority.organization);
     for (const key of ['organization', 'country', 'crlUrl'] as const) desired[`ca.${key}`] = authority[key];

@@ -30,6 +30,7 @@ export interface PipelineSettings {
   readonly layout: Layout;
   readonly node: string;
   readonly hostname: string;
+  readonly timeZone?: string | undefined;
   /** The listeners that receive mail, including its status, from another of our gateways. */
   readonly afterGateway: readonly string[];
   /** Whether the `render` process prints HTML for PDFs. */

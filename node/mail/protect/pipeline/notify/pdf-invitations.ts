@@ -3,8 +3,8 @@
 import type { Language } from '#domain/kernel/language.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
 import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
+import { formatDay } from '#domain/partners/notices/date-format.ts';
 import { noticeTexts } from '#domain/partners/notices/notice-texts.ts';
-import { formatDay } from '#domain/partners/pdf/date-format.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import type { PdfAccess } from '../contracts/rewritten-mail.ts';
 

@@ -5,6 +5,7 @@
  * alert each other. A forwarded alert from this gateway never triggers another; it is recognised by a MAC, so imitating
  * one does not evade a rule.
  */
+
 import { Buffer } from 'node:buffer';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
@@ -14,6 +15,7 @@ import { buildNotice, isAutomatic, NOTICE_HEADER, ownerOf, reportDomain } from '
 import type { ClassifiedMail, OutgoingNotice } from '#domain/mail/stages.ts';
 import { alertText } from '#domain/partners/notices/alert.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { timeZoneOf } from '#node/platform/config/time-zone.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import type { FactsResponse } from '../contracts/requests.ts';
 
@@ -45,6 +47,7 @@ export async function ruleAlerts(
       sender: envelope.sender,
       recipients: matchingPlans.map(({ recipient, rule }) => ({ address: recipient, rule: rule ?? '' })),
       receivedAtMs: session.receivedAtMs,
+      timeZone: timeZoneOf(ports.settings),
       traceId: spoolId,
       own: customTexts?.alert,
       pause: quota.kind === 'pause' ? quota : null,

@@ -12,12 +12,13 @@ import { withoutCommands } from '#domain/formats/mime/subject.ts';
 import { buildNotice, mayAutoReply, ownerOf, reportDomain } from '#domain/mail/notice.ts';
 import { type OutgoingNotice, type ProtectedMail, responsibleSender } from '#domain/mail/stages.ts';
 import { wholeEncryptionOf } from '#domain/mail/whole-encryption.ts';
-import { formatDay, formatSenderTime } from '#domain/partners/pdf/date-format.ts';
+import { formatZonedTime, timeOfDateField } from '#domain/partners/notices/date-format.ts';
 import {
   type NoticePassword,
   type RecipientOutcome,
   senderNotice,
 } from '#domain/partners/pdf/sender-notice.ts';
+import { timeZoneOf } from '#node/platform/config/time-zone.ts';
 import { noticeId, type PipelinePorts } from '../contracts/ports.ts';
 import { type RecipientResult, recipientResults } from '../contracts/report.ts';
 import type { MailboxAccess, PdfAccess, RewrittenMail } from '../contracts/rewritten-mail.ts';
@@ -72,14 +73,15 @@ function noticeTo(
   const keySuffix =
     (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
   const key = `pdf-notice${keySuffix}`;
-  const date = firstValue(mail.entity.header, 'date') ?? '';
+  const writtenAtMs =
+    timeOfDateField(firstValue(mail.entity.header, 'date') ?? '') ?? mail.header.session.receivedAtMs;
   const resultOf = recipientResults(mail);
   const { fromName, subject, text } = senderNotice({
     language,
     subject: mail.plans.some(({ asks }) => asks?.hidesSubject)
       ? ''
       : withoutCommands(mail.facts.subject, commandWords),
-    writtenAt: formatSenderTime(date, language) ?? formatDay(mail.header.session.receivedAtMs, language),
+    writtenAt: formatZonedTime(writtenAtMs, language, timeZoneOf(ports.settings)),
     recipients: mail.plans.map(({ recipient }) => ({
       address: recipient,
       outcome: outcomeOf(recipient, resultOf(recipient), mail, access),

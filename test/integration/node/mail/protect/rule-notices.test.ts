@@ -86,7 +86,7 @@ describe('an alert', () => {
     );
     for (const { octets, shown } of alerts) {
       const text = shown.texts.join();
-      for (const part of [alice, bob, 'rule: told', /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC/, /mail-\d+/])
+      for (const part of [alice, bob, 'rule: told', /\d \w+ \d{4} at \d\d:\d\d \w+/, /mail-\d+/])
         assert.match(text, typeof part === 'string' ? new RegExp(part.replaceAll('.', '\\.')) : part);
       assert.ok(!/\bAcme\b/.test(octets.toString()) && !octets.includes('secret'));
     }
@@ -161,7 +161,7 @@ describe('an alert', () => {
     assert.equal(texts.length, 20);
     assert.deepEqual(
       texts.flatMap((text, at) =>
-        /Further alerts are suppressed until \d{4}-.* UTC/.test(text) ? [at] : [],
+        /Further alerts are suppressed until \d+ \w+ \d{4} at \d\d:\d\d \w+/.test(text) ? [at] : [],
       ),
       [19],
     );

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
-import { formatSenderTime } from '#domain/partners/pdf/date-format.ts';
+import { formatDateField, formatZonedTime, timeOfDateField } from '#domain/partners/notices/date-format.ts';
 
 const zone = process.env.TZ;
 after(() => {
@@ -19,8 +19,15 @@ describe('the formatted date of a message', () => {
         '2028-02-29T23:30:00',
         'Tue, 29 Feb 2028 23:30:00 GMT (UTC)',
       ])
-        assert.equal(formatSenderTime(field, 'en'), '29 February 2028 at 23:30', `${here}: ${field}`);
-      assert.match(formatSenderTime('29-Feb-2028', 'en') ?? '', /^29 February 2028/);
+        assert.match(formatDateField(field, 'en'), /^29 February 2028 at 23:30 /, `${here}: ${field}`);
+      assert.match(formatDateField('29-Feb-2028', 'en'), /^29 February 2028/);
     }
+  });
+
+  it("is converted to the gateway's time zone for notices, which name it", () => {
+    const atMs = timeOfDateField('Sat, 26 Dec 2026 16:22:28 +0000')!;
+    assert.equal(formatZonedTime(atMs, 'en', 'Europe/Berlin'), '26 December 2026 at 17:22 CET');
+    assert.equal(formatZonedTime(atMs, 'de', 'Europe/Berlin'), '26. Dezember 2026 um 17:22 MEZ');
+    assert.equal(timeOfDateField('yesterday'), null);
   });
 });

@@ -1,4 +1,4 @@
-/** Formats dates in the reader's language and the sender's time zone. */
+/** Formats dates in the reader's language. */
 
 import { type Language, localeOf } from '#domain/kernel/language.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -11,14 +11,26 @@ export function formatDateField(field: string, language: Language): string {
   return parsed.offset === '' ? `${formatted} UTC` : `${formatted} (UTC${parsed.offset})`;
 }
 
-/** The sender's local time without an offset, or null if the field is not a valid date. */
-export function formatSenderTime(field: string, language: Language): string | null {
-  const parsed = parseDateField(field);
-  return parsed === null ? null : formatDateTime(parsed.localMs, language);
+/** The time in a Date field, or null if it is not a valid date. */
+export const timeOfDateField = (field: string): number | null => parseDateField(field)?.atMs ?? null;
+
+const zonedFormats = new Map<string, Intl.DateTimeFormat>();
+
+/** Such as `26 December 2026 at 17:22 CET`. */
+export function formatZonedTime(atMs: number, language: Language, timeZone: string): string {
+  const key = `${language} ${timeZone}`;
+  const format =
+    zonedFormats.get(key) ??
+    new Intl.DateTimeFormat(localeOf(language), {
+      ...{ day: 'numeric', month: 'long', year: 'numeric', hour: '2-digit', minute: '2-digit' },
+      ...{ timeZone, timeZoneName: 'short' },
+    });
+  zonedFormats.set(key, format);
+  return format.format(atMs);
 }
 
 /** `offset` is empty for UTC. */
-function parseDateField(field: string): { localMs: number; offset: string } | null {
+function parseDateField(field: string): { atMs: number; localMs: number; offset: string } | null {
   const bare = field.replace(/\([^()]*\)/g, '').trim();
   const offset = /(?<=[\s\d])([+-])(\d\d)(\d\d)$/.exec(bare);
   // Without a zone, the date would be parsed in this machine's time zone.
@@ -27,6 +39,7 @@ function parseDateField(field: string): { localMs: number; offset: string } | nu
   const minutes =
     offset === null ? 0 : Number(`${offset[1]}1`) * (Number(offset[2]) * 60 + Number(offset[3]));
   return {
+    atMs: ms,
     localMs: ms + minutes * 60_000,
     offset: minutes === 0 ? '' : `${offset![1]}${offset![2]}:${offset![3]}`,
   };
@@ -36,7 +49,7 @@ function parseDateField(field: string): { localMs: number; offset: string } | nu
 const formats = new Map<Language, Intl.DateTimeFormat>();
 
 /** In UTC. */
-export function formatDateTime(ms: number, language: Language): string {
+function formatDateTime(ms: number, language: Language): string {
   let format = formats.get(language);
   if (format === undefined) {
     const options = { dateStyle: 'long', timeStyle: 'short', timeZone: 'UTC' } as const;
@@ -46,12 +59,8 @@ export function formatDateTime(ms: number, language: Language): string {
   return format.format(new Date(ms));
 }
 
-/** In UTC. */
-export const formatDay = (ms: number, language: Language): string =>
-  new Intl.DateTimeFormat(localeOf(language), {
-    dateStyle: 'long',
-    timeZone: 'UTC',
-  }).format(ms);
+export const formatDay = (ms: number, language: Language, timeZone = 'UTC'): string =>
+  new Intl.DateTimeFormat(localeOf(language), { dateStyle: 'long', timeZone }).format(ms);
 
 /** Formats a range of local times. `endMs` is null if unknown, and exclusive for whole days. */
 export function formatDateRange(

@@ -1,0 +1,37 @@
+/** The gateway's time zone, in which the UI shows and reads every time. */
+
+const DAY_MS = 86_400_000;
+let zone = 'UTC';
+
+export const timeZone = (): string => zone;
+
+/** Called with the session, before any page renders. */
+export function setTimeZone(name: string): void {
+  zone = name;
+}
+
+const formats = new Map<string, Intl.DateTimeFormat>();
+
+/** The wall-clock time, as in `2026-03-14T09:30:00`. Cut it to 16 characters for a `datetime-local` input, or to 10 for a date. */
+export function toWallTime(atMs: number): string {
+  // The Swedish locale formats times like ISO 8601.
+  const format =
+    formats.get(zone) ??
+    new Intl.DateTimeFormat('sv-SE', { timeZone: zone, dateStyle: 'short', timeStyle: 'medium' });
+  formats.set(zone, format);
+  return format.format(atMs).replace(' ', 'T');
+}
+
+/**
+ * Reads the value of a `datetime-local` or `date` input; a date means its start. NaN if it is neither. When the clocks
+ * change, a skipped time moves forward and a repeated one means its first occurrence.
+ */
+export function fromWallTime(text: string): number {
+  const wallMs = /^\d{4}-/.test(text) ? Date.parse(text.includes('T') ? `${text}Z` : text) : Number.NaN;
+  if (Number.isNaN(wallMs)) return wallMs;
+  const offsetAt = (atMs: number): number =>
+    Date.parse(`${toWallTime(atMs)}Z`) - Math.floor(atMs / 1000) * 1000;
+  const [before, after] = [wallMs - offsetAt(wallMs - DAY_MS), wallMs - offsetAt(wallMs + DAY_MS)];
+  const fits = (atMs: number): boolean => atMs + offsetAt(atMs) === wallMs;
+  return fits(before) || !fits(after) ? before : after;
+}
