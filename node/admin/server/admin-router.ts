@@ -53,6 +53,7 @@ import { directoryRouter } from '#node/admin/features/users/directory/directory-
 import { directoriesRouter } from '#node/admin/features/users/directory-sync/directories-router.ts';
 import { erasureRouter } from '#node/admin/features/users/erasure/erasure-router.ts';
 import { delegatesRouter } from '#node/admin/features/users/users/delegates-router.ts';
+import { externalUsersRouter } from '#node/admin/features/users/users/external-users-router.ts';
 import { usersRouter } from '#node/admin/features/users/users/users-router.ts';
 import { AccessRules, listProcedures, type Procedure } from '#node/admin/server/api/access-rules.ts';
 import { router } from '#node/admin/server/api/trpc.ts';
@@ -78,6 +79,7 @@ export const adminRouter = router({
   issuance: issuanceRouter,
   issuers: issuersRouter,
   people: usersRouter,
+  externalUsers: externalUsersRouter,
   directory: directoryRouter,
   directories: directoriesRouter,
   deputies: delegatesRouter,

@@ -88,6 +88,7 @@ import { directoriesService } from '#node/admin/features/users/directory-sync/di
 import type { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { erasureService } from '#node/admin/features/users/erasure/erasure-service.ts';
 import { delegatesService } from '#node/admin/features/users/users/delegates-service.ts';
+import { externalUsersService } from '#node/admin/features/users/users/external-users-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { AlertSources } from '#node/admin/server/api/alert-source.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
@@ -202,6 +203,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     issuance: issuanceService(deps),
     issuers: issuersService({ ...deps, directory: people }),
     people: users,
+    externalUsers: externalUsersService(deps),
     directory: directoryService({ ...deps, people }),
     directories: directoriesService(deps),
     deputies: delegatesService(deps),

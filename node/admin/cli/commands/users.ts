@@ -50,6 +50,37 @@ export const commands: Commands = {
     },
   }),
 
+  'users search': command({
+    summary: 'List every person in your mail domains, with department and groups',
+    details: 'Includes those who are only in a directory. Searches addresses, names, departments and groups.',
+    options: { search, ...listOptions({ address: 'address', name: 'name', department: 'department' }) },
+    supportsAt: true,
+    async run({ api, print }, input) {
+      printPage(print, await fetchPages(input, api.people.search.query), {
+        address: (r) => r.address,
+        name: (r) => r.name ?? '-',
+        department: (r) => r.department ?? '-',
+        groups: (r) => r.groups.join(', ') || '-',
+        state: (r) => r.state,
+      });
+    },
+  }),
+
+  'users external': command({
+    summary: 'List the external users who have keys, PDF passwords or a webmail account',
+    options: { search, ...listOptions({ address: 'address' }) },
+    supportsAt: true,
+    async run({ api, print }, input) {
+      printPage(print, await fetchPages(input, api.externalUsers.list.query), {
+        address: (r) => r.address,
+        smime: (r) => String(r.smime || '-'),
+        openpgp: (r) => String(r.openpgp || '-'),
+        pdf: (r) => String(r.pdf || '-'),
+        webmail: (r) => r.webmail ?? '-',
+      });
+    },
+  }),
+
   'users show': command({
     summary: "Show a user's attributes and groups, and the rules that test them",
     args: { address },

@@ -129,7 +129,7 @@ function scopedPolicy(policy: PolicyService, { organisation }: Scope): PolicySer
 
 type ScopedCertificates = Pick<
   CertificatesService,
-  'list' | 'get' | 'export' | 'revoke' | 'renewKey' | 'createKeys'
+  'list' | 'of' | 'get' | 'export' | 'revoke' | 'renewKey' | 'createKeys'
 >;
 
 /**
@@ -152,6 +152,7 @@ function scopedCertificates(certificates: CertificatesService, scope: Scope): Sc
       const { rows } = await certificates.list(unpaged(request));
       return paginate(rows.filter(isInScope), { ...request, order: undefined }); // Already sorted.
     },
+    of: async (request) => (await certificates.of(request)).filter(isInScope),
     async export(request) {
       await requireInScope(request.id);
       return certificates.export(request);

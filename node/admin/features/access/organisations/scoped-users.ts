@@ -47,6 +47,9 @@ export const unpaged = <R extends PageRequest>(request: R): R => ({
 type ScopedUsers = Pick<
   UsersService,
   | 'list'
+  | 'search'
+  | 'get'
+  | 'locate'
   | 'enroll'
   | 'enrollList'
   | 'withdraw'
@@ -69,6 +72,19 @@ export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
       const { rows } = await users.list(unpaged(request));
       const visible = rows.filter(({ address }) => scope.has(address));
       return paginate(visible, request);
+    },
+    async search(request) {
+      const { rows } = await users.search({ ...unpaged(request), order: undefined });
+      const visible = rows.filter(({ address }) => scope.has(address));
+      return paginate(visible, request);
+    },
+    async get(request) {
+      if (!scope.hasTyped(request.address)) throw notFound(NO_SUCH_USER);
+      return users.get(request);
+    },
+    async locate(request) {
+      const found = await users.locate(request);
+      return found && { ...found, isOurs: scope.has(`x@${found.domain}`) };
     },
     async enroll(request, by) {
       requireEnrollable(request.address);

@@ -16,11 +16,11 @@ export interface AuditRow {
   readonly payload: string;
 }
 
-export const ENTITY_KINDS = ['certificate', 'key', 'person', 'rule', 'operator'] as const;
+export const ENTITY_KINDS = ['certificate', 'key', 'person', 'domain', 'rule', 'operator'] as const;
 
 export interface Entity {
   readonly of: (typeof ENTITY_KINDS)[number];
-  /** A certificate or key ID as listed, a user's address, or the name of a rule or operator. */
+  /** A certificate or key ID as listed, an internal or external user's address, a domain, or the name of a rule or operator. */
   readonly id: string;
   /** For a rule: the organisation that owns the rule set. Absent for the shared rule set. */
   readonly organisation?: string | undefined;

@@ -1,9 +1,22 @@
-/** Collects the events that concern one certificate, key, user, rule or operator. */
+/** Collects the events that concern one certificate, key, user, domain, rule or operator. */
 
 import { stringify } from 'yaml';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { credentialsStream } from '#domain/admin/operators/credentials.ts';
 import { operatorStream } from '#domain/admin/operators/operator.ts';
+import { addressKey } from '#domain/formats/address/address.ts';
+import { dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
+import { noticeTemplateStream } from '#domain/partners/notices/notice-template.ts';
+import { pdfAccessStream } from '#domain/partners/pdf/pdf-access.ts';
+import { pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
+import { templateStream } from '#domain/partners/pdf/template-record.ts';
+import { webmailAccountStream } from '#domain/partners/webmail/webmail-account.ts';
+import { discoveredDomainStream } from '#domain/pki/discovery/discovered-domain.ts';
+import { domainPublicationStream } from '#domain/pki/discovery/domain-publication.ts';
+import { keyAssignmentStream } from '#domain/pki/partners/key-assignments.ts';
+import { partnerStream } from '#domain/pki/partners/partner.ts';
+import { domainKeysAddress } from '#domain/users/domain-keys.ts';
+import { mailDomainStream } from '#domain/users/mail-domain.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { anchorStream } from '#domain/pki/certificates/trust-anchor.ts';
@@ -14,7 +27,7 @@ import { type RuleSetEvent, ruleSetDecider, ruleSetStream } from '#domain/policy
 import { deputyStream } from '#domain/users/deputy.ts';
 import { personStream } from '#domain/users/person.ts';
 import { findCertificate, fingerprintIn } from '#node/admin/features/pki/certificates/known-certificates.ts';
-import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
+import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { Entity, RuleChange } from './audit-types.ts';
@@ -43,22 +56,44 @@ function streamsOf(models: ReadModels, { of, id, organisation }: Entity): string
     case 'certificate':
     case 'key':
       return keyStreams(models, id);
-    case 'person': {
-      const address = addressOf(id);
-      const keys = models.ownKeys.ofAddress(address).flatMap(({ facts }) => privateKeyStreams(facts.keyId));
-      const certificates = models.certificates
-        .ofAddress(address)
-        .map(({ facts }) => certificateStream(facts.sha256));
-      const openPgp = models.partnerKeys
-        .ofAddress(address)
-        .map(({ fingerprint }) => partnerKeyStream(fingerprint));
-      return [personStream(address), deputyStream(address), ...keys, ...certificates, ...openPgp];
+    case 'person':
+      return addressStreams(models, addressOf(id));
+    case 'domain': {
+      const domain = domainOf(id);
+      return [
+        ...DOMAIN_STREAMS.map((streamOf) => streamOf(domain)),
+        ...addressStreams(models, domainKeysAddress(domain)),
+      ];
     }
     case 'rule':
       return [ruleSetStream(organisation ?? null)];
     case 'operator':
       return [operatorStream(id), credentialsStream(id)];
   }
+}
+
+const DOMAIN_STREAMS = [
+  mailDomainStream,
+  dkimStream,
+  domainPublicationStream,
+  discoveredDomainStream,
+  keyAssignmentStream,
+  partnerStream,
+  templateStream,
+  noticeTemplateStream,
+];
+
+function addressStreams(models: ReadModels, address: string): string[] {
+  const key = addressKey(address);
+  const pairs = [...models.pdf.pairs()].filter(({ recipient }) => recipient === key);
+  return [
+    ...[personStream, deputyStream, partnerStream, keyAssignmentStream].map((streamOf) => streamOf(address)),
+    ...models.ownKeys.ofAddress(address).flatMap(({ facts }) => privateKeyStreams(facts.keyId)),
+    ...models.certificates.ofAddress(address).map(({ facts }) => certificateStream(facts.sha256)),
+    ...models.partnerKeys.ofAddress(address).map(({ fingerprint }) => partnerKeyStream(fingerprint)),
+    ...pairs.flatMap(({ sender }) => [pdfPairStream(sender, address), pdfAccessStream(sender, address)]),
+    ...models.webmail.accountsOf(address).map(({ suffix }) => webmailAccountStream(address, suffix)),
+  ];
 }
 
 const privateKeyStreams = (keyId: string): string[] => [keyStream(keyId), exportStream(keyId)];

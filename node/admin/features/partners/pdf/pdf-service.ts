@@ -108,8 +108,11 @@ export function pdfService(deps: ServiceDeps) {
   };
   const rows = (): PdfPairRow[] => allPairs(deps).map((pair) => rowOf(deps, pair));
   return {
-    async pairs(request: PageRequest): Promise<Page<PdfPairRow>> {
+    /** With `address`, only the pairs in which it is the sender or the recipient. */
+    async pairs(request: PageRequest & { address?: string | undefined }): Promise<Page<PdfPairRow>> {
+      const only = request.address === undefined ? null : addressKey(addressOf(request.address));
       const found = rows()
+        .filter(({ sender, recipient }) => only === null || sender === only || recipient === only)
         .filter((row) => matches(request.search, row.sender, row.recipient))
         .sort((a, b) => (b.sinceMs ?? Infinity) - (a.sinceMs ?? Infinity));
       return paginate(found, request);

@@ -54,7 +54,8 @@ export const webmailRouter = router({
   accounts: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
-        ...pageInput('address', 'state'),
+        ...pageInput('address', 'state', 'openedAtMs', 'passwordAtMs'),
+        address: address.optional(),
         state: z.enum(['invited', 'told', 'chosen', 'closed']).nullable().default(null),
       }),
     )

@@ -133,10 +133,11 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
   }
   return {
     async accounts(
-      request: PageRequest & { state: WebmailAccountState | null },
+      request: PageRequest & { state: WebmailAccountState | null; address?: string | undefined },
     ): Promise<Page<WebmailAccountRow>> {
-      const { search, state } = request;
-      const found = listAccounts(webmail.accounts()).filter(
+      const { search, state, address } = request;
+      const accounts = address === undefined ? webmail.accounts() : webmail.accountsOf(addressOf(address));
+      const found = listAccounts(accounts).filter(
         (row) => (state === null || row.state === state) && matches(search, row.address),
       );
       return paginate(found, request);

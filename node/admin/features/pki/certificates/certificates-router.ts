@@ -63,6 +63,11 @@ export const certificatesRouter = router({
     )
     .query(({ ctx, input }) => ctx.services.certificates.list(input)),
 
+  /** `owner` is an address or a domain. */
+  of: readCertificates
+    .input(z.strictObject({ owner: line(320).min(1) }))
+    .query(({ ctx, input }) => ctx.services.certificates.of(input)),
+
   get: readCertificates.input(z.strictObject({ id })).query(async ({ ctx, input }) => {
     const found = await ctx.services.certificates.get(input.id);
     if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such certificate or key' });

@@ -50,6 +50,7 @@ import { createKeys, renewOwnKey } from './create-keys.ts';
 import { chooseFirstUse, firstUseSettings, listFirstUseKeys } from './first-use.ts';
 import { assignKey, chooseTagMark, reachOf } from './key-assignments.ts';
 import { recoverableKeys, recoverKeys } from './key-recovery.ts';
+import { keysOfOwner } from './keys-of-owner.ts';
 import { findCertificate, fingerprintIn, isTrustedAuthority, ownAuthorities } from './known-certificates.ts';
 import { abilitiesOf, chooseProfile } from './partner-profiles.ts';
 import { exportPrivateKey, staysInHsm } from './private-export.ts';
@@ -94,6 +95,8 @@ export function certificatesService(deps: CertificatesDeps) {
   return {
     list: (request: CertificateListRequest) =>
       listCertificates(deps, request, { ...rowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
+    of: ({ owner }: { owner: string }): Promise<readonly CertificateRow[]> =>
+      keysOfOwner(deps, owner, { ...rowDeps(), timeoutMs: LIST_TIMEOUT_MS }),
     get: (id: string) => detailOf(deps, id, rowDeps()),
     /** Previews an import without recording anything, so that fingerprints can be compared first. */
     look: (request: { fileName: string; bytes: Uint8Array; password: string }) =>

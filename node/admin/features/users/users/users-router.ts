@@ -15,6 +15,7 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
+import { USER_STATES } from './user-summaries.ts';
 
 const ADDRESS_CHARS_MAX = 320;
 const address = line(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an address');
@@ -24,6 +25,24 @@ export const usersRouter = router({
   list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(z.strictObject(pageInput('address', 'name', 'sinceMs')))
     .query(({ ctx, input }) => ctx.services.people.list(input)),
+
+  search: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(
+      z.strictObject({
+        ...pageInput('address', 'name', 'department', 'groups', 'state', 'keys'),
+        state: z.enum(USER_STATES).nullable().default(null),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.services.people.search(input)),
+
+  get: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ address: line(ADDRESS_CHARS_MAX) }))
+    .query(({ ctx, input }) => ctx.services.people.get(input)),
+
+  /** Open to every role, because any page may link to an address. */
+  locate: read({ access: 'people', roles: 'all', scope: 'organisation', past: true, discloses: 'nothing' })
+    .input(z.strictObject({ name: line(ADDRESS_CHARS_MAX) }))
+    .query(({ ctx, input }) => ctx.services.people.locate(input)),
 
   enroll: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ address, name: line(200), reason: optionalReason }))

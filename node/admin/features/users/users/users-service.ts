@@ -1,5 +1,7 @@
 /** Reads users and mail domains from the read models and changes them through their deciders. */
 
+import { canonicalDomain, domainOf as domainPart, parseMailbox } from '#domain/formats/address/address.ts';
+import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import {
   type MailDomainCommand,
   mailDomainDecider,
@@ -24,6 +26,7 @@ import {
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import { addressOf, domainOf } from './parse-address.ts';
 import { type ListedUser, parseUserList } from './user-list.ts';
+import { type UserSummary, userSummaries, userSummary } from './user-summaries.ts';
 
 export interface PersonRow {
   readonly address: string;
@@ -48,6 +51,18 @@ export interface MailDomainRow {
   readonly published: boolean | null;
   readonly people: number;
   readonly sinceMs: number;
+}
+
+export interface LocatedName {
+  /** The address or domain in canonical form. */
+  readonly name: string;
+  readonly domain: string;
+  /** Whether `domain` is one of the caller's mail domains. */
+  readonly isOurs: boolean;
+}
+
+export interface UserSearch extends PageRequest {
+  readonly state: UserSummary['state'] | null;
 }
 
 /** The result for one row of a list. */
@@ -123,6 +138,26 @@ export function usersService(deps: ServiceDeps) {
         }));
       return paginate(rows, request);
     },
+    /** Unlike `list`, has one row for each person, and includes those whom only a directory knows. */
+    async search(request: UserSearch): Promise<Page<UserSummary>> {
+      const rows = userSummaries(models).filter(
+        ({ address, aliases, name, department, groups, state }) =>
+          (request.state === null || state === request.state) &&
+          matches(request.search, address, name ?? '', department ?? '', ...aliases, ...groups),
+      );
+      return paginate(rows, request);
+    },
+    /** Also describes an address that the gateway has never seen. */
+    get: async ({ address }: { address: string }): Promise<UserSummary> =>
+      userSummary(models, addressOf(address)),
+    /** Null if `name` is neither an address nor a domain. */
+    async locate({ name }: { name: string }): Promise<LocatedName | null> {
+      const parsed = parseMailbox(name);
+      const domain = parsed.ok ? domainPart(parsed.address.text) : canonicalDomain(name);
+      if (domain === null) return null;
+      const isOurs = models.people.organisationOf(`x@${domain}`) !== null;
+      return { name: parsed.ok ? parsed.address.text : domain, domain, isOurs };
+    },
     async enroll({ address, name }: { address: string; name: string }, by: Actor) {
       const canonical = addressOf(address);
       const domain = models.people.domainOf(canonical);
@@ -145,7 +180,10 @@ export function usersService(deps: ServiceDeps) {
       await perform(deps, personDecider, personStream(canonical), { type: 'RemovePerson' }, by);
     },
     async domains(): Promise<readonly MailDomainRow[]> {
-      const people = [...models.people.people()];
+      const people = Map.groupBy(
+        [...models.people.people()].filter(({ address }) => domainOfKeys(address) === null),
+        ({ address }) => domainPart(address).toLowerCase(),
+      );
       return [...models.people.domains()].map(
         ({ domain, organisation, settings, recipientCheck, published, sinceMs }) => ({
           domain,
@@ -154,7 +192,7 @@ export function usersService(deps: ServiceDeps) {
           recipientCheck,
           published: deps.settings.publish ? published : null,
           sinceMs,
-          people: people.filter((p) => p.address.toLowerCase().endsWith(`@${domain}`)).length,
+          people: people.get(domain)?.length ?? 0,
         }),
       );
     },

@@ -32,7 +32,10 @@ export function demoPdf(nowMs: number, done: (name: string, by: Actor) => void):
     ],
   };
   return {
-    pairs: async () => ({ rows: [pair], total: 1 }),
+    async pairs({ address = pair.sender }) {
+      const rows = [pair.sender, pair.recipient].includes(address) ? [pair] : [];
+      return { rows, total: rows.length };
+    },
     pair: async ({ recipient }) => (recipient === pair.recipient ? pair : null),
     async show(_request, by) {
       done('show pdf', by);

@@ -22,6 +22,8 @@ import type { MasterKeyStatus } from '#node/admin/features/pki/master-key/master
 import type { ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { UpgradeRow } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import type { DeputyRow } from '#node/admin/features/users/users/delegates-service.ts';
+import type { ExternalUserRow } from '#node/admin/features/users/users/external-users-service.ts';
+import type { UserSummary } from '#node/admin/features/users/users/user-summaries.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { replacementPlan, replacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
@@ -273,6 +275,11 @@ const certificates = (): CertificateDetail[] => [
   }),
 ];
 
+const EXTERNAL_USERS: readonly ExternalUserRow[] = [
+  { address: 'lea@liberty.example', smime: 0, openpgp: 1, pdf: 0, webmail: null },
+  { address: 'petra@partner.example', smime: 1, openpgp: 0, pdf: 1, webmail: 'told' },
+];
+
 const MAIL_SOURCE = [
   'Received: from gateway.example.org by mailbox; Mon, 23 Nov 2026 09:29:58 +0000',
   'From: Anna Muster <anna@example.org>',
@@ -392,6 +399,12 @@ export function demoPorts(state: DemoState): AdminServices {
     rows: rows.slice(page * pageRows, (page + 1) * pageRows),
     total: rows.length,
   });
+  const summaryOf = (address: string): UserSummary => {
+    const { name = null, enrolled } = state.people.get(address) ?? {};
+    const seat = enrolled === undefined ? 'on-demand' : enrolled ? 'active' : 'removed';
+    const listed = { department: name && 'HR', groups: name ? ['Staff'] : [] };
+    return { address, aliases: [], name, ...listed, state: seat, keys: enrolled ? ['smime'] : [] };
+  };
   const fitsVersion = (version: number): void => {
     if (version !== state.version) throw new AdminRefusal('conflict', 'changed meanwhile');
     state.version += 1;
@@ -587,6 +600,7 @@ export function demoPorts(state: DemoState): AdminServices {
           page,
           pageRows,
         ),
+      of: async ({ owner }) => [...state.certificates.values()].filter((c) => c.addresses.includes(owner)),
       get: async (id) => state.certificates.get(id) ?? null,
       look: async ({ fileName, password }) => {
         if (fileName.endsWith('.p12') && password !== 'geheim') {
@@ -721,7 +735,26 @@ export function demoPorts(state: DemoState): AdminServices {
         done('dismissDeputy', by);
       },
     },
+    externalUsers: {
+      list: async ({ search, page, pageRows }) =>
+        paged(
+          EXTERNAL_USERS.filter(({ address }) => address.includes(search)),
+          page,
+          pageRows,
+        ),
+    },
     people: {
+      search: async ({ search, page, pageRows }) =>
+        paged(
+          [...state.people.keys()].map(summaryOf).filter((row) => `${row.address} ${row.name}`.includes(search)),
+          page,
+          pageRows,
+        ),
+      get: async ({ address }) => summaryOf(address),
+      async locate({ name }) {
+        const domain = name.slice(name.indexOf('@') + 1);
+        return domain.includes('.') ? { name, domain, isOurs: state.domains.has(domain) } : null;
+      },
       list: async ({ search, page, pageRows }) =>
         paged(
           [...state.people]

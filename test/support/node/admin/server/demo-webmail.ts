@@ -55,9 +55,9 @@ export function demoWebmail(nowMs: number, done: (name: string, by: Actor) => vo
       policy = { ...policy, ...request.policy, url: request.policy.url ?? policy.url };
       done('set webmail policy', by);
     },
-    async accounts({ search, state }) {
+    async accounts({ search, state, address = '' }) {
       const rows = accounts.filter(
-        (one) => one.address.includes(search) && (state === null || one.state === state),
+        (one) => one.address.includes(search) && one.address.includes(address) && (state === null || one.state === state),
       );
       return { rows, total: rows.length };
     },

@@ -1,0 +1,34 @@
+/** Procedures for external users. */
+import { z } from 'zod';
+import { pageInput } from '#node/admin/server/api/page-input.ts';
+import { read, router } from '#node/admin/server/api/trpc.ts';
+import { EXTERNAL_SOURCES, type ExternalSource } from './external-users-service.ts';
+
+/** The procedure that a caller needs in order to see each kind of data. */
+const NEEDS: Readonly<Record<ExternalSource, string>> = {
+  smime: 'certificates.list',
+  openpgp: 'certificates.list',
+  pdf: 'pdf.pairs',
+  webmail: 'webmail.accounts',
+};
+
+export const externalUsersRouter = router({
+  list: read({
+    access: 'partners',
+    roles: ['user-operator', 'ca-operator'],
+    alsoIn: ['certificates'],
+    scope: 'gateway',
+    past: true,
+    discloses: 'nothing',
+  })
+    .input(
+      z.strictObject({
+        ...pageInput('address', ...EXTERNAL_SOURCES),
+        having: z.enum(EXTERNAL_SOURCES).nullable().default(null),
+      }),
+    )
+    .query(({ ctx, input }) => {
+      const sources = EXTERNAL_SOURCES.filter((source) => ctx.caller?.procedures.has(NEEDS[source]));
+      return ctx.services.externalUsers.list({ ...input, sources });
+    }),
+});

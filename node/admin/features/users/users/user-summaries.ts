@@ -1,0 +1,90 @@
+/** One row for each person in our mail domains, whether known from a seat, from a directory or from both. */
+
+import { addressKey } from '#domain/formats/address/address.ts';
+import { memoised } from '#domain/kernel/memoised.ts';
+import type { DirectoryNames, PersonFacts } from '#domain/policy/facts.ts';
+import { isAddress, isGroupAddress } from '#domain/users/aliases.ts';
+import { domainOfKeys } from '#domain/users/domain-keys.ts';
+import type { ReadModels } from '#projections/read-models.ts';
+
+/**
+ * `active`: has a seat. `on-demand`: gets one with the first message that needs it. `inactive`: an operator must add the
+ * user. `removed`: had a seat, and gets none on demand.
+ */
+export const USER_STATES = ['active', 'on-demand', 'inactive', 'removed'] as const;
+
+export interface UserSummary {
+  readonly address: string;
+  /** The person's other addresses in the same organisation. */
+  readonly aliases: readonly string[];
+  readonly name: string | null;
+  readonly department: string | null;
+  /** Includes the groups that contain the user's own groups. */
+  readonly groups: readonly string[];
+  readonly state: (typeof USER_STATES)[number];
+  /** The technologies for which `address` has been given keys, even if they have since expired or been revoked. */
+  readonly keys: readonly ('smime' | 'openpgp')[];
+}
+
+type UserModels = Pick<ReadModels, 'people' | 'directory'>;
+
+interface Listing extends PersonFacts {
+  readonly addresses: readonly string[];
+}
+
+/** Every search needs the groups of all users. The key is replaced whenever a list changes. */
+const listings = new WeakMap<DirectoryNames, Map<string, Listing>>();
+
+function listingOf({ directory }: UserModels, address: string): Listing {
+  const names = directory.names();
+  const known = listings.get(names) ?? new Map<string, Listing>();
+  listings.set(names, known);
+  return memoised(known, address, () => ({
+    ...directory.about([address]),
+    addresses: [...new Set(directory.addressesOf(address).map(addressKey))],
+  }));
+}
+
+function stateOf({ people }: UserModels, address: string): UserSummary['state'] {
+  const { status } = people.stateOf(address);
+  if (status !== 'absent') return status === 'enrolled' ? 'active' : 'removed';
+  return people.mayHaveSeat(address) ? 'on-demand' : 'inactive';
+}
+
+export function userSummary(models: UserModels, address: string): UserSummary {
+  const { people } = models;
+  const key = addressKey(address);
+  const person = people.person(key);
+  const { attributes, groups, addresses } = listingOf(models, key);
+  const organisation = people.organisationOf(key);
+  return {
+    address: person?.address ?? address,
+    aliases: addresses.filter((other) => other !== key && people.organisationOf(other) === organisation),
+    name: person?.name || null,
+    department: attributes.department?.join(', ') || null,
+    groups,
+    state: stateOf(models, key),
+    keys: [...(person?.smime ? (['smime'] as const) : []), ...(person?.openPgp ? (['openpgp'] as const) : [])],
+  };
+}
+
+/** Sorted by address. A person is shown under the primary address, unless only another one has a seat. */
+export function userSummaries(models: UserModels): UserSummary[] {
+  const { people, directory } = models;
+  const shown = new Map<string, string>();
+  const personOf = (address: string): string =>
+    `${people.organisationOf(address)} ${directory.personOf(address) ?? addressKey(address)}`;
+  for (const { address } of people.people()) {
+    if (domainOfKeys(address) !== null) continue;
+    const person = personOf(address);
+    if (!shown.has(person) || directory.personOf(address) === addressKey(address)) shown.set(person, address);
+  }
+  for (const { entries } of directory.lists()) {
+    for (const entry of entries.values()) {
+      const { name } = entry;
+      if (!isAddress(name) || isGroupAddress(entry) || people.organisationOf(name) === null) continue;
+      if (!directory.isGroup(name) && !shown.has(personOf(name))) shown.set(personOf(name), name);
+    }
+  }
+  return [...shown.values()].sort().map((address) => userSummary(models, address));
+}
