@@ -4,6 +4,7 @@
  */
 import {
   type Icon,
+  IconAddressBook,
   IconBell,
   IconBook2,
   IconCertificate,
@@ -21,6 +22,7 @@ import {
   IconSettings,
   IconShieldCheck,
   IconUsers,
+  IconWorld,
 } from '@tabler/icons-react';
 import type { LinkProps } from '@tanstack/react-router';
 
@@ -102,7 +104,14 @@ export const MENU: readonly MenuItem[] = [
   single('encryption', IconFileText, 'pdf', '/pdf', ['pdf.statistics', 'pdf.pairs'], 'guides/pdfmail'),
   single('encryption', IconMailbox, 'webmail', '/webmail', ['webmail.statistics', 'webmail.servers'], 'guides/webmail'),
 
-  single('users', IconUsers, 'users', '/people', 'people.domains', 'guides/operating#domains-and-users'),
+  tabbed('users', IconUsers, 'users', [
+    page('users', '/people', 'people.search', 'guides/operating#users'),
+    page('directories', '/people/directories', ['directories.list', 'directory.lists'], 'guides/users'),
+    page('delegates', '/people/delegates', 'deputies.list', 'guides/operating#delegates'),
+    page('erasure', '/people/erasure', 'erasure.list', 'operations/erasure'),
+  ]),
+  single('users', IconAddressBook, 'externalUsers', '/external-users', 'externalUsers.list', 'guides/operating#external-users'),
+  single('users', IconWorld, 'domains', '/domains', 'people.domains', 'guides/operating#mail-domains'),
 
   tabbed('configuration', IconRoute, 'mailFlow', [
     page('connectionRules', '/mail-flow/door', 'door.state', 'guides/mail-flow#connection-rules'),

@@ -101,6 +101,24 @@ const logDifference = createRoute({
   validateSearch: scalarParams('from', 'to'),
   component: lazy(() => import('../pages/audit-log/changes-page.tsx'), 'ChangesPage'),
 });
+const users = createRoute({
+  getParentRoute: () => root,
+  path: '/people',
+  validateSearch: scalarParams('search'),
+  component: lazy(() => import('../pages/users/users-page.tsx'), 'UsersPage'),
+});
+const externalUsers = createRoute({
+  getParentRoute: () => root,
+  path: '/external-users',
+  validateSearch: scalarParams('search'),
+  component: lazy(() => import('../pages/users/external-users-page.tsx'), 'ExternalUsersPage'),
+});
+const erasure = createRoute({
+  getParentRoute: () => root,
+  path: '/people/erasure',
+  validateSearch: textParams('address'),
+  component: lazy(() => import('../pages/users/erasure-page.tsx'), 'ErasurePage'),
+});
 const logHistory = createRoute({
   getParentRoute: () => root,
   path: '/log/history',
@@ -201,7 +219,19 @@ export const router = createRouter({
     ),
     page('/system/network', () => import('../pages/system/network/network-page.tsx'), 'NetworkPage'),
     page('/system/alarms', () => import('../pages/system/alerts/alerts-page.tsx'), 'AlertsPage'),
-    page('/people', () => import('../pages/users/users-page.tsx'), 'UsersPage'),
+    users,
+    page(
+      '/people/directories',
+      () => import('../pages/users/directories/directories-page.tsx'),
+      'DirectoriesPage',
+    ),
+    page('/people/delegates', () => import('../pages/users/delegates-page.tsx'), 'DelegatesPage'),
+    erasure,
+    page('/people/$address', () => import('../pages/users/details/address-page.tsx'), 'AddressPage'),
+    externalUsers,
+    page('/external-users/$address', () => import('../pages/users/details/address-page.tsx'), 'AddressPage'),
+    page('/domains', () => import('../pages/users/domains-page.tsx'), 'DomainsPage'),
+    page('/domains/$domain', () => import('../pages/users/details/domain-page.tsx'), 'DomainPage'),
     page('/rules', () => import('../pages/policy/policy-page.tsx'), 'PolicyPage'),
     page('/pdf', () => import('../pages/pdf/pdf-page.tsx'), 'PdfPage'),
     page('/webmail', () => import('../pages/webmail/webmail-page.tsx'), 'WebmailPage'),
@@ -236,6 +266,7 @@ export const router = createRouter({
     ),
     page('/password', () => import('../auth/account-page.tsx'), 'AccountPage'),
   ]),
+  pathParamsAllowedCharacters: ['@'],
   defaultPreload: 'intent',
   defaultErrorComponent: UnexpectedError,
   scrollRestoration: true,

@@ -164,6 +164,8 @@ export function NoResults() {
 
 interface PagedTableProps<Row> extends Omit<TableProps<Row>, 'rows'>, FrameProps {
   readonly placeholder: string;
+  /** The table is one section of a page, so a short one has no toolbar or footer. */
+  readonly compact?: boolean;
   readonly initialSearch?: string | undefined;
   /** The query key prefix, including the values of any filters in `toolbar`. The search, order and page are appended. */
   readonly queryKey: readonly unknown[];
@@ -191,18 +193,23 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
   if (paging.criteriaKey !== criteriaKey) setPage(0);
   // Go back a page if the last row of the last page was removed.
   else if (page > 0 && !query.isPlaceholderData && query.data?.rows.length === 0) setPage(page - 1);
+  const [wasLong, setWasLong] = useState(false);
+  if (!wasLong && (query.data?.total ?? 0) > SHORT_LIST_ROWS_MAX) setWasLong(true);
+  const hasBars = !props.compact || wasLong;
   return (
     <Surface title={props.title} aside={props.aside} flush>
-      <div className="sg-table-bar">
-        <TableSearch placeholder={props.placeholder} value={searchInput} onChange={setSearchInput} />
-        {props.toolbar}
-      </div>
+      {hasBars && (
+        <div className="sg-table-bar">
+          <TableSearch placeholder={props.placeholder} value={searchInput} onChange={setSearchInput} />
+          {props.toolbar}
+        </div>
+      )}
       <QueryResult query={query}>
         {({ rows, total }) => (
           <>
             <Table {...props} rows={rows} order={order} onOrder={setOrder} />
             {total === 0 && (search === '' ? (props.empty ?? <NoResults />) : <NoResults />)}
-            {total > 0 && (
+            {total > 0 && hasBars && (
               <div className="sg-table-bar">
                 <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
                 <ExportButton

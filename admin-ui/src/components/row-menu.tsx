@@ -7,7 +7,12 @@ import { IconButton } from './buttons.tsx';
 
 interface RowMenuProps<Action> {
   readonly label: string;
-  readonly items: readonly { readonly action: Action; readonly icon: Icon; readonly shown: boolean }[];
+  readonly items: readonly {
+    readonly action: Action;
+    readonly icon: Icon;
+    readonly shown: boolean;
+    readonly dangerous?: boolean;
+  }[];
   /** Extra items, shown first. */
   readonly children?: ReactNode;
   labelOf(action: Action): string;
@@ -25,9 +30,10 @@ export function RowMenu<Action extends string>(props: RowMenuProps<Action>) {
         {children}
         {items
           .filter(({ shown }) => shown)
-          .map(({ action, icon: Icon }) => (
+          .map(({ action, icon: Icon, dangerous }) => (
             <Menu.Item
               key={action}
+              c={dangerous ? 'var(--sg-bad)' : undefined}
               leftSection={<Icon size={16} aria-hidden />}
               onClick={() => onAction(action)}
             >

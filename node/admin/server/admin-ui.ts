@@ -11,9 +11,10 @@ const YEAR_SECONDS = 365 * 86_400; // Files under assets/ have a content hash in
 
 const NOT_BUILT = 'The admin UI is not built. Run: npm run build --workspace admin-ui\n';
 
-/** Whether this may be a client-side route. A path with an extension is a missing file. */
+/** Whether this may be a client-side route. A path with an extension is a missing file, unless it ends in an address or a domain. */
 function isPagePath(url: string): boolean {
   const path = url.split('?')[0] ?? '';
+  if (/^\/(?:people|external-users|domains)\/[^/]+$/.test(path)) return true;
   return !path.startsWith('/trpc') && !/\.[a-z0-9]{1,8}$/i.test(path);
 }
 

@@ -63,15 +63,15 @@ export function pastPages(staged: () => PastStage): void {
     }
     await go('Cluster');
     await page.getByRole('heading', { name: 'Cluster key' }).waitFor();
-    await go('Users & domains');
+    await go('Users');
     await page.reload();
-    await page.getByRole('link', { name: 'History of carl@example.org' }).waitFor();
+    await page.getByRole('button', { name: 'carl@example.org', exact: true }).waitFor();
     await mark().getByText(`log position ${stage.then.position}.`).waitFor();
     assert.equal(await page.getByText('dora@example.org').count(), 0);
     assert.equal(await page.getByRole('button', { name: /^Add/ }).count(), 0);
     await look('past-people');
     await go('Back to the present');
-    await page.getByRole('link', { name: 'History of dora@example.org' }).waitFor();
+    await page.getByRole('button', { name: 'dora@example.org', exact: true }).waitFor();
     assert.equal(await mark().count(), 0);
   });
 

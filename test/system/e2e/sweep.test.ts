@@ -12,6 +12,9 @@ import { allRoutes, forbiddenCalls, menuRoutes, navigate, settled, watchCalls } 
 
 /** For the routes that need a parameter. */
 const EXAMPLES: Readonly<Record<string, string>> = {
+  '/people/$address': '/people/anna@example.org',
+  '/external-users/$address': '/external-users/petra@partner.example',
+  '/domains/$domain': '/domains/example.org',
   '/mails/$spoolId': `/mails/${MAIL_ID}`,
   '/certificates/$technology/$fingerprint': `/certificates/smime/${'1a'.repeat(32)}`,
   '/mail-flow/cloud/$name': '/mail-flow/cloud/office',
@@ -37,6 +40,11 @@ const SHOWS: Readonly<Record<string, string>> = {
   '/mail-flow/door': 'rule “Blocked network”',
   '/mail-flow/queue': 'By domain',
   '/people': 'anna@example.org',
+  '/people/$address': 'Anna Muster',
+  '/external-users': 'petra@partner.example',
+  '/external-users/$address': 'Petra Partner',
+  '/domains': 'Verify with mail server',
+  '/domains/$domain': 'TLS policy',
   '/rules': 'Outgoing',
   '/pdf': 'Active passwords',
   '/webmail': 'Stored messages',

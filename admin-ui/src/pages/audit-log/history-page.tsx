@@ -19,7 +19,14 @@ import { DraftDiff } from '../policy/draft-diff.tsx';
 import { EventItem, eventColumns } from './event-row.tsx';
 import '../policy/policy.css';
 
-const SUBJECT_KINDS: readonly HistorySubject['of'][] = ['rule', 'person', 'operator', 'certificate', 'key'];
+const SUBJECT_KINDS: readonly HistorySubject['of'][] = [
+  'rule',
+  'person',
+  'domain',
+  'operator',
+  'certificate',
+  'key',
+];
 const route = getRouteApi('/log/history');
 
 export function HistoryPage() {

@@ -82,7 +82,7 @@ function Health({ overview }: { overview: Overview }) {
     <Notice tone={isReady ? worst : 'warn'} title={t(`overview.health.${isReady ? worst : 'notReady'}`)}>
       {!status.hasMailDomain && (
         <BodyText>
-          {t('overview.noDomain')} <AlertLink page="/people" />
+          {t('overview.noDomain')} <AlertLink page="/domains" />
         </BodyText>
       )}
       <Group gap="xs">

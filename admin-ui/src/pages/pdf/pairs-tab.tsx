@@ -1,51 +1,63 @@
 /** Lists pairs (one sender and one recipient, who share a PDF password), with each password's state and actions. */
 
-import { Group, SimpleGrid, Stack } from '@mantine/core';
+import { SimpleGrid, Stack } from '@mantine/core';
 import { IconBell, IconEye, IconFileText, IconLockOpen, IconRefresh } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { PdfPairRow, PdfStatistics } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { AddressLink } from '../../components/address-link.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { SelectField } from '../../components/fields.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../components/format.tsx';
 import { EmptyList, Figure } from '../../components/layout.tsx';
-import { PagedList } from '../../components/lists.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { PagedTable } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RevealedSecret } from '../../components/revealed-secret.tsx';
 import { RowMenu } from '../../components/row-menu.tsx';
-import { Caption, Hint, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
+import { Caption, Hint, StatusBadge, type Tone } from '../../components/text.tsx';
 
 export function PairsTab() {
-  const { t } = useTranslation();
   const can = useCan();
-  const [selection, setSelection] = useState<{ row: PdfPairRow; action: PairAction } | null>(null);
   return (
     <>
       {can('pdf.statistics') && <PdfFigures />}
-      <PagedList
-        title={t('pdf.pairs')}
+      <PairsTable />
+    </>
+  );
+}
+
+/** With `address`, the section of a user's page: the pairs in which it is the sender or the recipient. */
+export function PairsTable({ address }: { address?: string }) {
+  const { t } = useTranslation();
+  const [selection, setSelection] = useState<{ row: PdfPairRow; action: PairAction } | null>(null);
+  return (
+    <>
+      <PagedTable
+        title={address && t('pdf.passwords')}
+        name={t('pdf.passwords')}
         placeholder={t('pdf.placeholder')}
-        queryKey={['pdf', 'pairs']}
-        fetchPage={(request) => api.pdf.pairs.query(request)}
-        columns={[
-          { label: t('list.sender'), value: (row) => row.sender, order: 'sender' },
-          { label: t('list.recipient'), value: (row) => row.recipient, order: 'recipient' },
-          { label: t('list.state'), value: (row) => t(`pdf.state.${row.state}`), order: 'state' },
-          { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
-        ]}
-        renderRow={(row) => (
-          <PairItem
-            key={`${row.sender} ${row.recipient}`}
-            row={row}
-            onAction={(action) => setSelection({ row, action })}
-          />
-        )}
-        empty={<EmptyList icon={IconFileText} topic="pdf.none" />}
+        compact={address !== undefined}
+        queryKey={['pdf', 'pairs', address]}
+        fetchPage={(request) => api.pdf.pairs.query({ ...request, address })}
+        columns={columnsOf(t)}
+        rowKey={(row) => `${row.sender} ${row.recipient}`}
+        rowActions={(row) => <PairMenu row={row} onAction={(action) => setSelection({ row, action })} />}
+        empty={
+          address ? (
+            <Hint px="md" pb="md">
+              {t('pdf.noneOfUser')}
+            </Hint>
+          ) : (
+            <EmptyList icon={IconFileText} topic="pdf.none" />
+          )
+        }
       />
       <ActionDialog chosen={selection} onClose={() => setSelection(null)} />
       <RevealPasswordDialog
@@ -81,7 +93,7 @@ function ActionDialog({ chosen: selection, onClose }: ActionDialogProps) {
       onClose={onClose}
       onConfirm={perform}
       success={t(`pdf.done.${action}`, { recipient })}
-      invalidates={[['pdf']]}
+      invalidates={[['pdf'], ['events']]}
     />
   );
 }
@@ -95,36 +107,46 @@ const TONES: Readonly<Record<PdfPairRow['state'], Tone>> = {
   none: 'none',
 };
 
-function PairItem({ row, onAction }: { row: PdfPairRow; onAction(action: PairAction): void }) {
-  const { t } = useTranslation();
-  const details = [
-    row.sinceMs === null
-      ? ''
-      : t('pdf.since', {
-          origin: t(`pdf.origin.${row.origin}`),
-          day: formatDate(row.sinceMs),
-        }),
-    row.expiresAtMs === null ? '' : t('pdf.expires', { day: formatDate(row.expiresAtMs) }),
-    row.invitedUntilMs === null ? '' : t('pdf.invitedUntil', { day: formatDate(row.invitedUntilMs) }),
-    row.lockedUntilMs === null ? '' : t('pdf.lockedUntil', { time: formatDateTime(row.lockedUntilMs) }),
-  ].filter((text) => text !== '');
-  return (
-    <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
-      <div style={{ minWidth: 0 }}>
-        <RowTitle long>{row.recipient}</RowTitle>
-        <Caption long>
-          {row.sender === '*' ? t('pdf.allSenders') : t('pdf.from', { sender: row.sender })}
-          {details.map((text) => ` · ${text}`)}
-        </Caption>
-      </div>
-      <Group gap="xs" wrap="nowrap">
-        <StatusBadge tone={row.lockedUntilMs === null ? TONES[row.state] : 'bad'}>
-          {t(row.lockedUntilMs === null ? `pdf.state.${row.state}` : 'pdf.state.locked')}
-        </StatusBadge>
-        <PairMenu row={row} onAction={onAction} />
-      </Group>
-    </Group>
-  );
+function columnsOf(t: TFunction): Column<PdfPairRow>[] {
+  const stateOf = (row: PdfPairRow): string =>
+    t(`pdf.state.${row.lockedUntilMs === null ? row.state : 'locked'}`);
+  const senderOf = ({ sender }: PdfPairRow): string =>
+    sender.startsWith('*') ? t('pdf.allSenders') : sender;
+  return [
+    {
+      label: t('list.recipient'),
+      value: (row) => row.recipient,
+      render: (row) => <AddressLink address={row.recipient} />,
+      order: 'recipient',
+    },
+    {
+      label: t('list.sender'),
+      value: senderOf,
+      render: (row) => <AddressLink address={row.sender}>{senderOf(row)}</AddressLink>,
+      order: 'sender',
+    },
+    {
+      label: t('list.state'),
+      value: stateOf,
+      render: (row) => (
+        <>
+          <StatusBadge tone={row.lockedUntilMs === null ? TONES[row.state] : 'bad'}>
+            {stateOf(row)}
+          </StatusBadge>
+          {row.lockedUntilMs !== null && (
+            <Caption>{t('pdf.lockedUntil', { time: formatDateTime(row.lockedUntilMs) })}</Caption>
+          )}
+          {row.invitedUntilMs !== null && (
+            <Caption>{t('pdf.invitedUntil', { day: formatDate(row.invitedUntilMs) })}</Caption>
+          )}
+        </>
+      ),
+      order: 'state',
+    },
+    { label: t('pdf.source'), value: ({ origin }) => origin && t(`pdf.origin.${origin}`), order: 'origin' },
+    { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
+    { label: t('person.key.expires'), value: (row) => row.expiresAtMs, isTime: true, order: 'expiresAtMs' },
+  ];
 }
 
 function PairMenu({ row, onAction }: { row: PdfPairRow; onAction(action: PairAction): void }) {
@@ -134,7 +156,7 @@ function PairMenu({ row, onAction }: { row: PdfPairRow; onAction(action: PairAct
   const items = [
     { action: 'show', icon: IconEye, shown: can('pdf.show') && row.passwords > 0 },
     { action: 'resend', icon: IconBell, shown: can('pdf.resendNotice') && resendable },
-    { action: 'reset', icon: IconRefresh, shown: can('pdf.reset') && row.passwords > 0 },
+    { action: 'reset', icon: IconRefresh, shown: can('pdf.reset') && row.passwords > 0, dangerous: true },
     { action: 'unlock', icon: IconLockOpen, shown: can('pdf.unlock') && row.lockedUntilMs !== null },
   ] as const;
   if (items.every(({ shown }) => !shown)) return null;

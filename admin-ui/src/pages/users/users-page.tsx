@@ -1,37 +1,63 @@
-/** The gateway's mail domains and users, whose mail it signs and decrypts. */
+/** Everyone in the gateway's mail domains, one row for each person. */
 
-import { Box, Button, FileInput, Group, TextInput } from '@mantine/core';
+import { Button } from '@mantine/core';
 import { IconKey, IconUserMinus, IconUserPlus, IconUsers } from '@tabler/icons-react';
+import { getRouteApi, useNavigate } from '@tanstack/react-router';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { UserRow } from '../../api/types.ts';
-import { HistoryLink } from '../../auth/history-link.tsx';
 import { useCan } from '../../auth/use-session.ts';
-import { IconButton, SecondaryButton } from '../../components/buttons.tsx';
-import { Dialog } from '../../components/dialog.tsx';
-import { RadioGroupField } from '../../components/fields.tsx';
-import { fileAsBase64 } from '../../components/files.ts';
-import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
-import { StackForm } from '../../components/forms.tsx';
+import { addressLink } from '../../components/address-link.tsx';
+import { RowButton, SecondaryButton } from '../../components/buttons.tsx';
 import { EmptyList, PageHeader } from '../../components/layout.tsx';
-import { ListCard, PagedList } from '../../components/lists.tsx';
-import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { BodyText, Caption, RowTitle, StatusBadge } from '../../components/text.tsx';
-import { useAction } from '../../components/use-action.ts';
-import { useForm } from '../../components/use-form.ts';
-import { DelegatesCard } from './delegates-card.tsx';
-import { DirectoriesCard } from './directories/directories-card.tsx';
-import { DirectoryCard } from './directory-card.tsx';
-import { DomainsCard } from './domains-card.tsx';
-import { ErasureCard } from './erasure-card.tsx';
-import { UserCard } from './user-card.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { PagedTable, TableFilter } from '../../components/lists.tsx';
+import { RowMenu } from '../../components/row-menu.tsx';
+import { SeatsSummary } from './seats-summary.tsx';
+import { EnrollListDialog, UserDialog, type UserTask, useUserActions } from './user-dialogs.tsx';
+import { USER_STATES, UserState } from './user-state.tsx';
+
+const route = getRouteApi('/people');
+
+const columnsOf = (t: TFunction): Column<UserRow>[] => [
+  { label: t('list.address'), value: (row) => row.address, order: 'address' },
+  { label: t('list.name'), value: (row) => row.name, order: 'name' },
+  { label: t('people.aliases'), value: (row) => row.aliases.join(', '), hidden: true },
+  { label: t('people.department'), value: (row) => row.department, order: 'department' },
+  {
+    label: t('people.groups'),
+    value: (row) => row.groups.join(', '),
+    order: 'groups',
+    fit: 'truncate',
+    width: '22%',
+  },
+  {
+    label: t('list.state'),
+    value: (row) => t(`people.state.${row.state}`),
+    render: (row) => <UserState state={row.state} />,
+    order: 'state',
+    fit: 'nowrap',
+  },
+  {
+    label: t('people.keys'),
+    value: (row) => row.keys.map((technology) => t(`technology.${technology}`)).join(', '),
+    order: 'keys',
+    fit: 'nowrap',
+  },
+];
 
 export function UsersPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const [enrolling, setEnrolling] = useState(false);
-  const [importingList, setImportingList] = useState(false);
+  const navigate = useNavigate();
+  const { search } = route.useSearch();
+  const [filter, setFilter] = useState('');
+  const [task, setTask] = useState<UserTask | null>(null);
+  const [isImporting, setImporting] = useState(false);
+  const state = USER_STATES.find((one) => one === filter) ?? null;
+  const states = USER_STATES.map((value) => ({ value, label: t(`people.state.${value}`) }));
   return (
     <>
       <PageHeader
@@ -40,228 +66,66 @@ export function UsersPage() {
         actions={
           can('people.enroll') && (
             <>
-              <SecondaryButton onClick={() => setImportingList(true)}>{t('people.fromList')}</SecondaryButton>
-              <Button leftSection={<IconUserPlus size={16} aria-hidden />} onClick={() => setEnrolling(true)}>
+              <SecondaryButton onClick={() => setImporting(true)}>{t('people.fromList')}</SecondaryButton>
+              <Button
+                leftSection={<IconUserPlus size={16} aria-hidden />}
+                onClick={() => setTask({ action: 'enroll', addresses: [] })}
+              >
                 {t('people.enroll')}
               </Button>
             </>
           )
         }
       />
-      <DomainsCard />
-      {can('deputies.list') && <DelegatesCard />}
-      {can('directories.list') && <DirectoriesCard />}
-      {can('people.list') && <UserList />}
-      {can('directory.lists') && <DirectoryCard />}
-      {can('directory.person') && <UserCard />}
-      {can('erasure.list') && <ErasureCard />}
-      <EnrollListDialog opened={importingList} onClose={() => setImportingList(false)} />
-      <EnrollDialog opened={enrolling} onClose={() => setEnrolling(false)} />
-    </>
-  );
-}
-
-function UserList() {
-  const { t } = useTranslation();
-  const can = useCan();
-  const [removing, setRemoving] = useState<string | null>(null);
-  const [keysFor, setKeysFor] = useState<string | null>(null);
-  return (
-    <>
-      <PagedList
-        title={t('people.list')}
+      <PagedTable
+        key={search}
+        name={t('people.title')}
         placeholder={t('people.placeholder')}
-        queryKey={['people']}
-        fetchPage={(request) => api.people.list.query(request)}
-        columns={[
-          { label: t('list.address'), value: (row) => row.address, order: 'address' },
-          { label: t('list.name'), value: (row) => row.name, order: 'name' },
-          { label: t('technology.smime'), value: (row) => row.smime },
-          { label: t('technology.openpgp'), value: (row) => row.openpgp },
-          { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
-        ]}
-        renderRow={(row) => (
-          <UserItem
-            key={row.address}
-            row={row}
-            onKeys={can('certificates.createKeys') ? () => setKeysFor(row.address) : null}
-            onWithdraw={can('people.withdraw') ? () => setRemoving(row.address) : null}
-          />
-        )}
-        empty={<EmptyList icon={IconUsers} topic="people.none" />}
+        initialSearch={search}
+        queryKey={['people', 'search', state]}
+        fetchPage={(request) => api.people.search.query({ ...request, state })}
+        columns={columnsOf(t)}
+        rowKey={(row) => row.address}
+        onOpen={(row) => void navigate(addressLink(row.address))}
+        toolbar={<TableFilter label={t('list.state')} choices={states} value={filter} onChange={setFilter} />}
+        rowActions={(row) => <UserMenu row={row} onTask={setTask} />}
+        isSelectable={(row) => row.state === 'active'}
+        bulkActions={
+          can('people.withdraw') &&
+          ((rows) => (
+            <RowButton
+              c="var(--sg-bad)"
+              onClick={() => setTask({ action: 'withdraw', addresses: rows.map((row) => row.address) })}
+            >
+              {t('people.withdraw')}
+            </RowButton>
+          ))
+        }
+        empty={state === null ? <EmptyList icon={IconUsers} topic="people.none" /> : undefined}
       />
-      {keysFor && <CreateKeysDialog address={keysFor} onClose={() => setKeysFor(null)} />}
-      <ReasonDialog
-        opened={removing !== null}
-        title={t('people.withdrawTitle')}
-        explanation={t('people.withdrawText', { address: removing ?? '' })}
-        action={t('people.withdraw')}
-        dangerous
-        onClose={() => setRemoving(null)}
-        onConfirm={(reason) => api.people.withdraw.mutate({ address: removing ?? '', reason })}
-        success={t('people.withdrawn', { address: removing })}
-        invalidates={[['people']]}
-      />
+      {can('directory.seats') && <SeatsSummary />}
+      <EnrollListDialog opened={isImporting} onClose={() => setImporting(false)} />
+      <UserDialog task={task} onClose={() => setTask(null)} />
     </>
   );
 }
 
-interface UserItemProps {
-  readonly row: UserRow;
-  readonly onKeys: (() => void) | null;
-  readonly onWithdraw: (() => void) | null;
-}
-
-function UserItem({ row, onKeys, onWithdraw }: UserItemProps) {
+function UserMenu({ row: { address, state }, onTask }: { row: UserRow; onTask(task: UserTask): void }) {
   const { t } = useTranslation();
+  const actions = useUserActions(state);
+  if (actions.length === 0) return null;
+  const icons = { enroll: IconUserPlus, createKeys: IconKey, withdraw: IconUserMinus };
   return (
-    <Group className="sg-row" justify="space-between" gap="sm">
-      <div style={{ minWidth: 0, flex: '1 1 180px' }}>
-        <RowTitle truncate>{row.address}</RowTitle>
-        <Caption truncate>
-          {row.name !== '' && `${row.name} · `}
-          {row.smime + row.openpgp === 0
-            ? t('people.noKeys')
-            : t('people.keys', { smime: row.smime, openpgp: row.openpgp })}
-        </Caption>
-      </div>
-      <Group gap="xs" wrap="nowrap">
-        <StatusBadge tone={row.enrolled ? 'good' : 'none'}>
-          {t(row.enrolled ? 'people.enrolled' : 'people.notEnrolled')}
-        </StatusBadge>
-        <HistoryLink of="person" id={row.address} />
-        {onKeys && row.enrolled && (
-          <IconButton
-            icon={IconKey}
-            label={t('people.createKeys.title', { address: row.address })}
-            title={t('domainKeys.renew.action')}
-            onClick={onKeys}
-          />
-        )}
-        {onWithdraw && row.enrolled && (
-          <IconButton
-            icon={IconUserMinus}
-            label={t('people.withdrawOf', { address: row.address })}
-            onClick={onWithdraw}
-          />
-        )}
-      </Group>
-    </Group>
-  );
-}
-
-/** Creates a user's keys now instead of on first use, so that they can be given to partners. */
-function CreateKeysDialog({ address, onClose }: { address: string; onClose(): void }) {
-  const { t } = useTranslation();
-  const form = useForm({ technology: 'smime' as 'smime' | 'openpgp' });
-  const { technology } = form.values;
-  return (
-    <ReasonDialog
-      title={t('people.createKeys.title', { address })}
-      explanation={t('people.createKeys.text')}
-      action={t('domainKeys.renew.action')}
-      needsReason={false}
-      onClose={onClose}
-      onConfirm={(reason) => api.certificates.createKeys.mutate({ address, technology, reason })}
-      success={t('people.createKeys.done', { address })}
-      invalidates={[['people'], ['certificates']]}
-    >
-      <RadioGroupField<typeof technology>
-        label={t('list.what')}
-        {...form.field('technology')}
-        choices={{ smime: t('technology.smime'), openpgp: t('technology.openpgp') }}
-      />
-    </ReasonDialog>
-  );
-}
-
-/** Gives a user a seat. Their mail is then signed, and their keys are created on first use. */
-function EnrollDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
-  const { t } = useTranslation();
-  const form = useForm({ address: '', name: '' });
-  const { address, name } = form.values;
-  return (
-    <FormDialog
-      opened={opened}
-      title={t('people.enroll')}
-      explanation={t('people.enrollText')}
-      form={form}
-      onClose={onClose}
-      onSubmit={() => api.people.enroll.mutate({ address: address.trim(), name: name.trim() })}
-      success={t('people.added', { address: address.trim() })}
-      invalidates={[['people']]}
-    >
-      <TextInput
-        type="email"
-        label={t('people.address')}
-        {...form.field('address')}
-        required
-        data-autofocus
-      />
-      <TextInput label={t('people.name')} {...form.field('name')} />
-    </FormDialog>
-  );
-}
-
-/** Gives a seat to everyone in a CSV or LDIF file, and lists rejected entries with the reason. */
-function EnrollListDialog({ opened, onClose }: { opened: boolean; onClose(): void }) {
-  const { t } = useTranslation();
-  const form = useForm({ file: null as File | null });
-  const { file } = form.values;
-  const enroll = useAction(
-    async (list: File) => api.people.enrollList.mutate({ base64: await fileAsBase64(list) }),
-    { invalidates: [['people']] },
-  );
-  const close = (): void => {
-    form.setValues({ file: null });
-    enroll.reset();
-    onClose();
-  };
-  const submit = form.onSubmit(() => {
-    if (file) enroll.mutate(file);
-  });
-  const refused = enroll.data?.filter(({ outcome }) => outcome === 'refused') ?? [];
-  const count = (expectedOutcome: string): number =>
-    enroll.data?.filter(({ outcome }) => outcome === expectedOutcome).length ?? 0;
-  return (
-    <Dialog opened={opened} onClose={close} title={t('people.fromList')}>
-      <StackForm onSubmit={submit}>
-        <BodyText>{t('people.listText')}</BodyText>
-        <FileInput label={t('people.listFile')} {...form.field('file')} required />
-        <ErrorNotice error={enroll.error} />
-        {enroll.data && (
-          <Notice tone={refused.length > 0 ? 'warn' : 'good'}>
-            {t('people.listDone', {
-              enrolled: count('enrolled'),
-              known: count('already-known'),
-              refused: refused.length,
-            })}
-          </Notice>
-        )}
-        <Group justify="flex-end">
-          <SecondaryButton onClick={close}>{t('close')}</SecondaryButton>
-          <Button type="submit" loading={enroll.isPending} disabled={file === null}>
-            {t('people.fromList')}
-          </Button>
-        </Group>
-      </StackForm>
-      {refused.length > 0 && (
-        <Box mt="md">
-          <ListCard
-            name={t('importOutcome.refused')}
-            rows={refused}
-            columns={[
-              { label: t('list.address'), value: (row) => row.address },
-              { label: t('list.details'), value: (row) => row.note },
-            ]}
-            renderRow={(row) => (
-              <BodyText key={refused.indexOf(row)} className="sg-row sg-long">
-                {row.address}: {row.note}
-              </BodyText>
-            )}
-          />
-        </Box>
-      )}
-    </Dialog>
+    <RowMenu
+      label={t('people.actionsFor', { address })}
+      items={actions.map((action) => ({
+        action,
+        icon: icons[action],
+        shown: true,
+        dangerous: action === 'withdraw',
+      }))}
+      labelOf={(action) => t(`people.action.${action}`)}
+      onAction={(action) => onTask({ action, addresses: [address] })}
+    />
   );
 }

@@ -1,6 +1,6 @@
 /** The webmail accounts of external users, with the state and actions of each. */
 
-import { Group, Menu, SimpleGrid, Stack } from '@mantine/core';
+import { Menu, SimpleGrid, Stack } from '@mantine/core';
 import {
   IconDeviceMobileOff,
   IconHistory,
@@ -12,27 +12,40 @@ import {
 } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { Link } from '@tanstack/react-router';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { WebmailAccountRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
+import { AddressLink } from '../../components/address-link.tsx';
 import { Dialog } from '../../components/dialog.tsx';
-import { SelectField } from '../../components/fields.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { formatBytes, formatDate, formatDateTime } from '../../components/format.tsx';
+import { formatBytes, formatDate } from '../../components/format.tsx';
 import { EmptyState, Figure } from '../../components/layout.tsx';
-import { PagedList } from '../../components/lists.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { DataTable, PagedTable, TableFilter } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { RevealedSecret } from '../../components/revealed-secret.tsx';
 import { RowMenu } from '../../components/row-menu.tsx';
-import { Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
+import { Hint, StatusBadge, type Tone } from '../../components/text.tsx';
 import { WEBMAIL_KEY } from './use-webmail.ts';
 
 const STATES = ['told', 'invited', 'chosen', 'closed'] as const;
 
 export function AccountsTab() {
+  const can = useCan();
+  return (
+    <>
+      {can('webmail.statistics') && <WebmailFigures />}
+      <AccountsTable />
+    </>
+  );
+}
+
+/** With `address`, the section of an external user's page. */
+export function AccountsTable({ address }: { address?: string }) {
   const { t } = useTranslation();
   const [state, setState] = useState('');
   const [selection, setSelection] = useState<{ row: WebmailAccountRow; action: AccountAction } | null>(null);
@@ -42,37 +55,34 @@ export function AccountsTab() {
   const stateFilter = STATES.find((one) => one === state) ?? null;
   return (
     <>
-      <WebmailFigures />
-      <SelectField
-        label={t('webmail.stateLabel')}
-        value={state}
-        onChange={setState}
-        data={[
-          { value: '', label: t('webmail.everyState') },
-          ...STATES.map((one) => ({ value: one, label: t(`webmail.state.${one}`) })),
-        ]}
-      />
-      <PagedList
-        key={state}
-        title={t('webmail.accounts')}
+      <PagedTable
+        title={address && t('webmail.account')}
+        name={t('webmail.accounts')}
         placeholder={t('webmail.placeholder')}
-        queryKey={[...WEBMAIL_KEY, 'accounts', state]}
-        fetchPage={(request) => api.webmail.accounts.query({ ...request, state: stateFilter })}
-        columns={[
-          { label: t('list.address'), value: (row) => row.address, order: 'address' },
-          { label: t('list.state'), value: (row) => t(`webmail.state.${row.state}`), order: 'state' },
-        ]}
-        renderRow={(row) => (
-          <AccountItem
-            key={`${row.address}/${row.suffix}`}
-            row={row}
-            onAction={(action) => setSelection({ row, action })}
+        compact={address !== undefined}
+        queryKey={[...WEBMAIL_KEY, 'accounts', state, address]}
+        fetchPage={(request) => api.webmail.accounts.query({ ...request, state: stateFilter, address })}
+        columns={columnsOf(t)}
+        rowKey={(row) => `${row.address}/${row.suffix}`}
+        rowActions={(row) => <AccountMenu row={row} onAction={(action) => setSelection({ row, action })} />}
+        toolbar={
+          <TableFilter
+            label={t('list.state')}
+            choices={STATES.map((value) => ({ value, label: t(`webmail.state.${value}`) }))}
+            value={state}
+            onChange={setState}
           />
-        )}
+        }
         empty={
-          <EmptyState icon={<IconMailbox />} title={t('webmail.none.title')}>
-            {t(state === '' ? 'webmail.none.text' : 'webmail.none.inState')}
-          </EmptyState>
+          address ? (
+            <Hint px="md" pb="md">
+              {t('webmail.noneOfUser')}
+            </Hint>
+          ) : (
+            <EmptyState icon={<IconMailbox />} title={t('webmail.none.title')}>
+              {t(state === '' ? 'webmail.none.text' : 'webmail.none.inState')}
+            </EmptyState>
+          )
         }
       />
       <PasswordDialog action="reset" address={addressFor('reset')} onClose={close} />
@@ -93,31 +103,43 @@ const TONES: Readonly<Record<WebmailAccountRow['state'], Tone>> = {
   closed: 'none',
 };
 
-function AccountItem({ row, onAction }: { row: WebmailAccountRow; onAction(action: AccountAction): void }) {
+export function AccountState({ state }: Pick<WebmailAccountRow, 'state'>) {
   const { t } = useTranslation();
-  const details = [
-    t('webmail.opened', { day: formatDate(row.openedAtMs) }),
-    row.state === 'told' && t('webmail.passwordMade', { day: formatDate(row.passwordAtMs) }),
-    row.state === 'chosen' && t('webmail.passwordChosen', { day: formatDate(row.passwordAtMs) }),
-    row.invitedUntilMs !== null && t('webmail.invitedUntil', { day: formatDate(row.invitedUntilMs) }),
-    row.isSuperseded && t('webmail.superseded'),
-    row.closed && t(`webmail.closedBy.${row.closed.by}`, { day: formatDate(row.closed.atMs) }),
-  ].filter(Boolean);
   return (
-    <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
-      <div style={{ minWidth: 0 }}>
-        <RowTitle long>{row.address}</RowTitle>
-        <Caption long>{details.join(' · ')}</Caption>
-      </div>
-      <Group gap="xs" wrap="nowrap">
-        <StatusBadge tone={TONES[row.state]} wraps>
-          {t(`webmail.state.${row.state}`)}
-        </StatusBadge>
-        <AccountMenu row={row} onAction={onAction} />
-      </Group>
-    </Group>
+    <StatusBadge tone={TONES[state]} wraps>
+      {t(`webmail.state.${state}`)}
+    </StatusBadge>
   );
 }
+
+const columnsOf = (t: TFunction): Column<WebmailAccountRow>[] => [
+  {
+    label: t('list.address'),
+    value: (row) => row.address,
+    render: (row) => <AddressLink address={row.address} />,
+    order: 'address',
+  },
+  {
+    label: t('list.state'),
+    value: (row) => t(`webmail.state.${row.state}`),
+    render: (row) => <AccountState state={row.state} />,
+    order: 'state',
+  },
+  { label: t('webmail.created'), value: (row) => row.openedAtMs, isTime: true, order: 'openedAtMs' },
+  {
+    label: t('list.details'),
+    value: (row) =>
+      [
+        row.state === 'told' && t('webmail.passwordMade', { day: formatDate(row.passwordAtMs) }),
+        row.state === 'chosen' && t('webmail.passwordChosen', { day: formatDate(row.passwordAtMs) }),
+        row.invitedUntilMs !== null && t('webmail.invitedUntil', { day: formatDate(row.invitedUntilMs) }),
+        row.isSuperseded && t('webmail.superseded'),
+        row.closed && t(`webmail.closedBy.${row.closed.by}`, { day: formatDate(row.closed.atMs) }),
+      ]
+        .filter(Boolean)
+        .join(' · '),
+  },
+];
 
 function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(action: AccountAction): void }) {
   const { t } = useTranslation();
@@ -132,7 +154,7 @@ function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(actio
     },
     { action: 'reopen', icon: IconLockOpen, shown: can('webmail.reopen') && !isOpen },
     { action: 'history', icon: IconHistory, shown: can('webmail.history') },
-    { action: 'close', icon: IconLock, shown: can('webmail.close') && isOpen },
+    { action: 'close', icon: IconLock, shown: can('webmail.close') && isOpen, dangerous: true },
   ] as const;
   return (
     <RowMenu
@@ -211,7 +233,7 @@ function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
         explanation={t(`webmail.explain.${action}`, { address })}
         onClose={onClose}
         onConfirm={createPassword}
-        invalidates={[WEBMAIL_KEY]}
+        invalidates={[WEBMAIL_KEY, ['events']]}
       />
       <Dialog
         opened={newPassword !== null}
@@ -251,7 +273,7 @@ function ChangeDialog({ action, address, onClose }: ChangeDialogProps) {
       onClose={onClose}
       onConfirm={async (reason) => address && CHANGES[action].call.mutate({ address, reason })}
       success={t(CHANGES[action].done, { address })}
-      invalidates={[WEBMAIL_KEY]}
+      invalidates={[WEBMAIL_KEY, ['events']]}
     />
   );
 }
@@ -265,20 +287,21 @@ function HistoryDialog({ address, onClose }: { address: string | null; onClose()
     enabled: address !== null,
   });
   return (
-    <Dialog opened={address !== null} onClose={onClose} title={t('webmail.historyOf', { address })}>
+    <Dialog opened={address !== null} onClose={onClose} size="lg" title={t('webmail.historyOf', { address })}>
       <QueryResult query={query}>
         {(events) => (
-          <div>
-            {events.map(({ suffix, version, atMs, kind, actor, reason }) => (
-              <div key={`${suffix}/${version}`} className="sg-row">
-                <RowTitle>{t(`event.${kind}`, kind)}</RowTitle>
-                <Caption long>
-                  {formatDateTime(atMs)} · {actor.replace(/^(?:operator|partner|node)\//, '')}
-                </Caption>
-                {reason !== '' && <LongText>{reason}</LongText>}
-              </div>
-            ))}
-          </div>
+          <DataTable
+            bare
+            name={t('webmail.action.history')}
+            rows={events}
+            columns={[
+              { label: t('list.time'), value: (row) => row.atMs, isTime: true },
+              { label: t('log.column.event'), value: (row) => t(`event.${row.kind}`, row.kind) },
+              { label: t('list.who'), value: (row) => row.actor.replace(/^(?:operator|partner|node)\//, '') },
+              { label: t('reason.label'), value: (row) => row.reason },
+            ]}
+            rowKey={(row) => `${row.suffix}/${row.version}`}
+          />
         )}
       </QueryResult>
     </Dialog>

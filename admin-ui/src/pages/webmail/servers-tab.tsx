@@ -1,20 +1,23 @@
 /** Lists, adds and removes webmail servers. */
 
-import { Code, Group, List, Stack, Textarea, TextInput } from '@mantine/core';
-import { IconServer2, IconTrash } from '@tabler/icons-react';
+import { Code, List, Stack, Textarea, TextInput } from '@mantine/core';
+import { IconServer2 } from '@tabler/icons-react';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { VIEWED_AT } from '../../api/past.ts';
 import type { WebmailServerRow } from '../../api/types.ts';
 import { useCan, useSession } from '../../auth/use-session.ts';
-import { AddButton, CopyTextButton, SecondaryButton } from '../../components/buttons.tsx';
+import { AddButton, CopyTextButton, RowButton } from '../../components/buttons.tsx';
 import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatBytes, RelativeTime } from '../../components/format.tsx';
-import { EmptyList, Surface } from '../../components/layout.tsx';
+import { EmptyList } from '../../components/layout.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { DataTable } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { BodyText, Caption, ItemTitle, StatusBadge } from '../../components/text.tsx';
+import { BodyText, Caption, StatusBadge } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { useWebmailPolicy, useWebmailServers, WEBMAIL_KEY } from './use-webmail.ts';
 
@@ -36,30 +39,30 @@ export function ServersTab() {
               {t('webmail.onlyOne.text')}
             </Notice>
           )}
-          <Surface title={t('webmail.servers')} aside={servers.length > 0 && add} flush>
-            {servers.map((server) => (
-              <Group key={server.name} className="sg-row" justify="space-between" align="flex-start" gap="sm">
-                <Stack gap={2} style={{ minWidth: 0 }} flex="1 1 260px">
-                  <ItemTitle>{server.name}</ItemTitle>
-                  <Caption long>
-                    {server.host}:{server.port}
-                  </Caption>
-                  {VIEWED_AT === null && <ServerHealth server={server} />}
-                </Stack>
-                {can('webmail.removeServer') && (
-                  <SecondaryButton
-                    size="xs"
-                    leftSection={<IconTrash size={14} aria-hidden />}
-                    aria-label={t('webmail.server.removeNamed', { name: server.name })}
-                    onClick={() => setRemoving(server)}
-                  >
-                    {t('webmail.server.remove')}
-                  </SecondaryButton>
-                )}
-              </Group>
-            ))}
-            {servers.length === 0 && <EmptyList icon={IconServer2} topic="webmail.noServer" action={add} />}
-          </Surface>
+          <DataTable
+            title={t('webmail.servers')}
+            name={t('webmail.servers')}
+            aside={servers.length > 0 && add}
+            rows={servers}
+            columns={[
+              { label: t('list.name'), value: (row) => row.name },
+              { label: t('list.address'), value: (row) => `${row.host}:${row.port}` },
+              ...(VIEWED_AT === null ? [healthColumn(t)] : []), // Health is not in the event log.
+            ]}
+            rowKey={(row) => row.name}
+            rowActions={(row) =>
+              can('webmail.removeServer') && (
+                <RowButton
+                  c="var(--sg-bad)"
+                  aria-label={t('webmail.server.removeNamed', { name: row.name })}
+                  onClick={() => setRemoving(row)}
+                >
+                  {t('webmail.server.remove')}
+                </RowButton>
+              )
+            }
+            empty={<EmptyList icon={IconServer2} topic="webmail.noServer" action={add} />}
+          />
           {adding && <ServerDialog isFirst={servers.length === 0} onClose={() => setAdding(false)} />}
           <ReasonDialog
             opened={removing !== null}
@@ -79,6 +82,19 @@ export function ServersTab() {
     </QueryResult>
   );
 }
+
+const healthColumn = (t: TFunction): Column<WebmailServerRow> => ({
+  label: t('list.state'),
+  value: ({ health }) =>
+    health?.problem
+      ? t(`webmail.problem.${health.problem.kind}`, { text: health.problem.text })
+      : t(health ? 'webmail.health.well' : 'webmail.health.new'),
+  render: (row) => (
+    <Stack gap={2}>
+      <ServerHealth server={row} />
+    </Stack>
+  ),
+});
 
 /** A webmail server's health as seen from this gateway. */
 function ServerHealth({ server: { health } }: { server: WebmailServerRow }) {
@@ -154,6 +170,7 @@ function ServerDialog({ isFirst, onClose }: { isFirst: boolean; onClose(): void 
     <FormDialog
       title={t('webmail.server.add')}
       size="lg"
+      form={form}
       onClose={onClose}
       onSubmit={() => api.webmail.addServer.mutate({ name, token, reason: '' })}
       success={t('webmail.server.added', { name })}

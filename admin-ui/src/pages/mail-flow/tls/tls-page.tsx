@@ -187,7 +187,7 @@ function CheckCard() {
   );
 }
 
-function CheckResult({ result }: { result: TlsCheck }) {
+export function CheckResult({ result }: { result: TlsCheck }) {
   const { t } = useTranslation();
   const { domain, safety: securityLevel, problem, route, hosts, mtaSts, isSigned, reports } = result;
   return (

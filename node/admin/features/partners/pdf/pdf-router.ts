@@ -27,7 +27,12 @@ const domain = line(253).min(1);
 
 export const pdfRouter = router({
   pairs: read({ access: 'partners', scope: 'organisation', past: true, discloses: 'nothing' })
-    .input(z.strictObject({ ...pageInput('sender', 'recipient', 'state', 'sinceMs'), address: recipient.optional() }))
+    .input(
+      z.strictObject({
+        ...pageInput('sender', 'recipient', 'state', 'origin', 'sinceMs', 'expiresAtMs'),
+        address: recipient.optional(),
+      }),
+    )
     .query(({ ctx, input }) => ctx.services.pdf.pairs(input)),
 
   pair: read({ access: 'partners', scope: 'organisation', past: true, discloses: 'nothing' })

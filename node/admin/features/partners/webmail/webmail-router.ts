@@ -54,7 +54,7 @@ export const webmailRouter = router({
   accounts: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
-        ...pageInput('address', 'state', 'openedAtMs', 'passwordAtMs'),
+        ...pageInput('address', 'state', 'openedAtMs'),
         address: address.optional(),
         state: z.enum(['invited', 'told', 'chosen', 'closed']).nullable().default(null),
       }),

@@ -64,7 +64,7 @@ export function externalUsersService({ models }: Pick<ServiceDeps, 'models'>) {
           for (const { address, state, isSuperseded } of listAccounts(models.webmail.accounts()))
             if (!isSuperseded) rowOf(address).webmail = state;
         } else {
-          for (const row of Iterator.from(holders(models, source)).map(rowOf)) row[source]! += 1;
+          for (const address of holders(models, source)) rowOf(address)[source]! += 1;
         }
       }
       const found = [...rows.values()]

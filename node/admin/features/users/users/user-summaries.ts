@@ -64,7 +64,10 @@ export function userSummary(models: UserModels, address: string): UserSummary {
     department: attributes.department?.join(', ') || null,
     groups,
     state: stateOf(models, key),
-    keys: [...(person?.smime ? (['smime'] as const) : []), ...(person?.openPgp ? (['openpgp'] as const) : [])],
+    keys: [
+      ...(person?.smime ? (['smime'] as const) : []),
+      ...(person?.openPgp ? (['openpgp'] as const) : []),
+    ],
   };
 }
 

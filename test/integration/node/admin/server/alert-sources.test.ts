@@ -64,5 +64,5 @@ it('builds the English text from the catalogue, with the plural form and the com
     sentence,
     /^The directory hq has not responded for 30 h.*\(\{\{name\}\}\).* sealgate directories test hq$/,
   );
-  assert.deepEqual([page, of], ['/people', 'cluster']);
+  assert.deepEqual([page, of], ['/people/directories', 'cluster']);
 });

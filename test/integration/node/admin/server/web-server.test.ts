@@ -43,6 +43,16 @@ describe('the web process', () => {
     assert.equal(one.headers.get('cache-control'), 'no-store');
   });
 
+  it('serves the page of an address or a domain, although its path ends like a file name', async () => {
+    for (const path of [
+      '/people/anna@example.org',
+      '/external-users/jo%40partner.de',
+      '/domains/example.org',
+    ])
+      assert.equal((await fetch(`${web.url}${path}`)).status, 200, path);
+    assert.equal((await fetch(`${web.url}/assets/missing.js`)).status, 404);
+  });
+
   it('serves the files of the admin UI and no others', async () => {
     const asset = await fetch(`${web.url}/assets/app-1a2b.js`);
     assert.equal(asset.status, 200);

@@ -746,7 +746,9 @@ export function demoPorts(state: DemoState): AdminServices {
     people: {
       search: async ({ search, page, pageRows }) =>
         paged(
-          [...state.people.keys()].map(summaryOf).filter((row) => `${row.address} ${row.name}`.includes(search)),
+          [...state.people.keys()]
+            .map(summaryOf)
+            .filter((row) => `${row.address} ${row.name}`.includes(search)),
           page,
           pageRows,
         ),

@@ -57,7 +57,10 @@ export function demoWebmail(nowMs: number, done: (name: string, by: Actor) => vo
     },
     async accounts({ search, state, address = '' }) {
       const rows = accounts.filter(
-        (one) => one.address.includes(search) && one.address.includes(address) && (state === null || one.state === state),
+        (one) =>
+          one.address.includes(search) &&
+          one.address.includes(address) &&
+          (state === null || one.state === state),
       );
       return { rows, total: rows.length };
     },

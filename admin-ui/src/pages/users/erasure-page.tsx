@@ -1,6 +1,7 @@
 /** Erases the data held about an address, with a preview. Also lists past erasures and their proofs. */
 import { Button, Checkbox, Group, Stack, Text, TextInput, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { ALL_QUERIES, invalidate } from '../../api/query-client.ts';
@@ -8,12 +9,11 @@ import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { saveFile } from '../../components/files.ts';
 import { ReasonButton } from '../../components/form-dialog.tsx';
-import { formatDate } from '../../components/format.tsx';
 import { InlineForm } from '../../components/forms.tsx';
-import { Card } from '../../components/layout.tsx';
-import { ListCard } from '../../components/lists.tsx';
+import { Card, PageHeader } from '../../components/layout.tsx';
+import { DataTable } from '../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { Caption, Hint, RowTitle, StatusBadge } from '../../components/text.tsx';
+import { StatusBadge } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { type Form, useForm } from '../../components/use-form.ts';
@@ -22,24 +22,28 @@ type ErasureRow = Awaited<ReturnType<typeof api.erasure.list.query>>[number];
 
 const ACTIVE_POLL_MS = 2000;
 
-export function ErasureCard() {
+const route = getRouteApi('/people/erasure');
+
+export function ErasurePage() {
+  const { t } = useTranslation();
   const can = useCan();
+  const { address = '' } = route.useSearch();
   return (
     <>
-      {can('erasure.preview') && <ErasureLookup />}
+      <PageHeader title={t('erasure.title')} lead={t('erasure.text')} />
+      {can('erasure.preview') && <ErasureLookup key={address} address={address} />}
       <Erasures />
     </>
   );
 }
 
-function ErasureLookup() {
+function ErasureLookup({ address }: { address: string }) {
   const { t } = useTranslation();
   // A preview must never be shown below a different address.
-  const form: Form<{ address: string }> = useForm({ address: '' }, () => preview.reset());
+  const form: Form<{ address: string }> = useForm({ address }, () => preview.reset());
   const preview = useAction(() => api.erasure.preview.query(form.values));
   return (
-    <Card title={t('erasure.title')}>
-      <Hint>{t('erasure.text')}</Hint>
+    <Card>
       <InlineForm onSubmit={form.onSubmit(() => preview.mutate())}>
         <TextInput
           label={t('erasure.address')}
@@ -54,7 +58,9 @@ function ErasureLookup() {
       </InlineForm>
       <ErrorNotice error={preview.error} />
       <div aria-live="polite">
-        {preview.data && <ErasurePreview preview={preview.data} onDone={form.reset} />}
+        {preview.data && (
+          <ErasurePreview preview={preview.data} onDone={() => form.setValues({ address: '' })} />
+        )}
       </div>
     </Card>
   );
@@ -70,8 +76,9 @@ function Erasures() {
   });
   if (rows.length === 0) return <ErrorNotice error={error} />;
   return (
-    <ListCard
+    <DataTable
       title={t('erasure.list')}
+      name={t('erasure.list')}
       rows={rows}
       columns={[
         { label: t('approvals.about.address'), value: (row) => row.address },
@@ -79,22 +86,19 @@ function Erasures() {
         { label: t('erasure.who'), value: (row) => row.actor, filter: true },
         { label: t('erasure.why'), value: (row) => row.reason },
       ]}
-      renderRow={(row) => <ErasureItem key={`${row.address} ${row.position}`} row={row} />}
+      rowKey={(row) => `${row.address} ${row.position}`}
+      rowActions={(row) => <Statement row={row} />}
     />
   );
 }
 
-function ErasureItem({ row: { address, position, atMs, actor, reason } }: { row: ErasureRow }) {
+function Statement({ row: { address, position } }: { row: ErasureRow }) {
   const { t } = useTranslation();
   const can = useCan();
   const save = useAction(() => api.erasure.proof.query({ address, position }).then(saveFile));
   return (
-    <Group className="sg-row" justify="space-between" gap="sm">
-      <div style={{ minWidth: 0, flex: '1 1 200px', overflowWrap: 'anywhere' }}>
-        <RowTitle>{address}</RowTitle>
-        <Caption>{[formatDate(atMs), actor, reason].join(' · ')}</Caption>
-        <ErrorNotice error={save.error} />
-      </div>
+    <>
+      <ErrorNotice error={save.error} />
       {position === null && <StatusBadge tone="warn">{t('erasure.underWay')}</StatusBadge>}
       {position !== null && can('erasure.proof') && (
         <SecondaryButton
@@ -105,7 +109,7 @@ function ErasureItem({ row: { address, position, atMs, actor, reason } }: { row:
           {t('erasure.proof')}
         </SecondaryButton>
       )}
-    </Group>
+    </>
   );
 }
 

@@ -1,0 +1,192 @@
+/** Current and upcoming delegates, who read the mail of absent colleagues. The API calls them `deputies`. */
+
+import { Checkbox, Group, TextInput } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { DelegateRow } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { AddressLink } from '../../components/address-link.tsx';
+import { AddButton, RowButton } from '../../components/buttons.tsx';
+import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
+import { formatDate } from '../../components/format.tsx';
+import { PageHeader, Surface } from '../../components/layout.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { DataTable } from '../../components/lists.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { Hint, StatusBadge } from '../../components/text.tsx';
+import { useForm } from '../../components/use-form.ts';
+
+const DELEGATES_KEY = ['deputies'];
+
+export function DelegatesPage() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [appointing, setAppointing] = useState(false);
+  return (
+    <>
+      <PageHeader
+        title={t('deputies.title')}
+        lead={t('deputies.lead')}
+        actions={
+          can('deputies.appoint') && (
+            <AddButton onClick={() => setAppointing(true)}>{t('deputies.appoint')}</AddButton>
+          )
+        }
+      />
+      <DelegatesTable />
+      {appointing && <DelegateDialog absent="" onClose={() => setAppointing(false)} />}
+    </>
+  );
+}
+
+function columnsOf(t: TFunction): Column<DelegateRow>[] {
+  const stateOf = (row: DelegateRow): string => t(row.isActive ? 'deputies.now' : 'deputies.later');
+  return [
+    ...(['address', 'deputy'] as const).map((name) => ({
+      label: t(`deputies.field.${name}`),
+      value: (row: DelegateRow) => row[name],
+      render: (row: DelegateRow) => <AddressLink address={row[name]} />,
+    })),
+    {
+      label: t('deputies.field.from'),
+      value: (row) => row.fromMs,
+      render: (row) => formatDate(row.fromMs),
+      isTime: true,
+    },
+    {
+      label: t('deputies.field.until'),
+      value: (row) => row.untilMs - 1, // The end is exclusive, but users expect to see the last day.
+      render: (row) => formatDate(row.untilMs - 1),
+      isTime: true,
+    },
+    {
+      label: t('list.details'),
+      value: ({ keepsMail, withPrivate }) =>
+        [!keepsMail && t('deputies.alone'), withPrivate && t('deputies.withPrivate')]
+          .filter(Boolean)
+          .join(', '),
+    },
+    {
+      label: t('list.state'),
+      value: stateOf,
+      render: (row) => <StatusBadge tone={row.isActive ? 'good' : 'none'}>{stateOf(row)}</StatusBadge>,
+      filter: true,
+    },
+  ];
+}
+
+/** With `address`, the section of a user's page: the delegations from and to that user. */
+export function DelegatesTable({ address }: { address?: string }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [appointing, setAppointing] = useState(false);
+  const [ending, setEnding] = useState<string | null>(null);
+  const isUser = (other: string): boolean =>
+    address === undefined || other.toLowerCase() === address.toLowerCase();
+  const query = useQuery({
+    queryKey: DELEGATES_KEY,
+    queryFn: () => api.deputies.list.query(),
+    select: (rows) => rows.filter((row) => isUser(row.address) || isUser(row.deputy)),
+  });
+  const appoint = can('deputies.appoint') && (
+    <RowButton onClick={() => setAppointing(true)}>{t('deputies.appoint')}</RowButton>
+  );
+  return (
+    <Surface title={address && t('deputies.title')} aside={appoint} flush>
+      <QueryResult query={query}>
+        {(rows) => (
+          <DataTable
+            bare
+            name={t('deputies.title')}
+            rows={rows}
+            columns={columnsOf(t)}
+            rowKey={(row) => row.address}
+            rowActions={(row) =>
+              can('deputies.dismiss') && (
+                <RowButton
+                  aria-label={t('deputies.endOf', { address: row.address })}
+                  onClick={() => setEnding(row.address)}
+                >
+                  {t('deputies.end')}
+                </RowButton>
+              )
+            }
+            empty={
+              <Hint p="md" pt={address ? 0 : undefined}>
+                {t('deputies.none')}
+              </Hint>
+            }
+          />
+        )}
+      </QueryResult>
+      {appointing && <DelegateDialog absent={address ?? ''} onClose={() => setAppointing(false)} />}
+      <ReasonDialog
+        opened={ending !== null}
+        title={t('deputies.endTitle')}
+        explanation={t('deputies.endText', { address: ending ?? '' })}
+        action={t('deputies.end')}
+        onClose={() => setEnding(null)}
+        onConfirm={(reason) => api.deputies.dismiss.mutate({ address: ending ?? '', reason })}
+        invalidates={[DELEGATES_KEY, ['events']]}
+      />
+    </Surface>
+  );
+}
+
+const EMPTY = { address: '', deputy: '', from: '', until: '', reason: '', alone: false, withPrivate: false };
+
+/** Midnight in the operator's time zone, `days` after the given date. */
+function dayStart(text: string, days: number): number {
+  const [year = 0, month = 1, day = 1] = text.split('-').map(Number);
+  return new Date(year, month - 1, day + days).getTime();
+}
+
+/** Appoints a delegate for an absent colleague, from the start of the first day to the end of the last. */
+function DelegateDialog({ absent, onClose }: { absent: string; onClose(): void }) {
+  const { t } = useTranslation();
+  const form = useForm({ ...EMPTY, address: absent });
+  const { address, deputy, from, until, alone: delegateOnly, withPrivate, reason } = form.values;
+  const appoint = () =>
+    api.deputies.appoint.mutate({
+      address: address.trim(),
+      deputy: deputy.trim(),
+      fromMs: dayStart(from, 0),
+      untilMs: dayStart(until, 1),
+      keepsMail: !delegateOnly,
+      withPrivate,
+      reason: reason.trim(),
+    });
+  const field = (name: 'address' | 'deputy' | 'from' | 'until' | 'reason', type: string) => (
+    <TextInput
+      type={type}
+      label={t(`deputies.field.${name}`)}
+      {...form.field(name)}
+      required
+      {...(type === 'date' && { flex: '1 1 150px' })}
+      {...(name === 'address' && { 'data-autofocus': true })}
+    />
+  );
+  return (
+    <FormDialog
+      title={t('deputies.appoint')}
+      explanation={t('deputies.text')}
+      form={form}
+      onClose={onClose}
+      onSubmit={appoint}
+      invalidates={[DELEGATES_KEY, ['events']]}
+    >
+      {field('address', 'email')}
+      {field('deputy', 'email')}
+      <Group align="flex-end">
+        {field('from', 'date')}
+        {field('until', 'date')}
+      </Group>
+      <Checkbox label={t('deputies.field.alone')} {...form.checkbox('alone')} />
+      <Checkbox label={t('deputies.field.withPrivate')} {...form.checkbox('withPrivate')} />
+      {field('reason', 'text')}
+    </FormDialog>
+  );
+}

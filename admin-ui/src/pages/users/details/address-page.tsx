@@ -1,0 +1,142 @@
+/** Everything that the gateway knows about one internal or external user. */
+
+import { DataList } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { Navigate, useMatch, useParams } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { LocatedName, UserRow } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { AddressLink, DomainLink } from '../../../components/address-link.tsx';
+import { SecondaryButton } from '../../../components/buttons.tsx';
+import { Card, PageHeader } from '../../../components/layout.tsx';
+import { ButtonLink, TextLink } from '../../../components/links.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { Fact, Hint } from '../../../components/text.tsx';
+import { PairsTable } from '../../pdf/pairs-tab.tsx';
+import { AccountsTable } from '../../webmail/accounts-tab.tsx';
+import { DelegatesTable } from '../delegates-page.tsx';
+import { UserDialog, type UserTask, useUserActions } from '../user-dialogs.tsx';
+import { UserState } from '../user-state.tsx';
+import { DirectoryFacts } from './directory-facts.tsx';
+import { Located } from './located.tsx';
+import { ActivitySections, KeysSection } from './sections.tsx';
+
+export function AddressPage() {
+  const { address = '' } = useParams({ strict: false });
+  const isUserRoute = useMatch({ from: '/people/$address', shouldThrow: false }) !== undefined;
+  return (
+    <Located kind="address" name={address}>
+      {(located) => {
+        if (located.isOurs === isUserRoute) return <AddressDetails key={located.name} {...located} />;
+        const to = located.isOurs ? '/people/$address' : '/external-users/$address';
+        return <Navigate to={to} params={{ address }} replace />;
+      }}
+    </Located>
+  );
+}
+
+function AddressDetails({ name: address, domain, isOurs }: LocatedName) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [task, setTask] = useState<UserTask | null>(null);
+  const showsProfile = isOurs && can('people.get');
+  const user = useQuery({
+    queryKey: ['people', 'get', address],
+    queryFn: () => api.people.get.query({ address }),
+    enabled: showsProfile,
+  });
+  const actions = useUserActions(user.data?.state).filter(() => isOurs);
+  // The certificates of external users are shared by all organisations, and hidden from operators of only one.
+  const showsKeys = can('certificates.of') && (isOurs || can('certificates.conflicts'));
+  return (
+    <>
+      <PageHeader
+        title={address}
+        lead={
+          <>
+            {t(isOurs ? 'person.internal' : 'person.external')} · <DomainLink domain={domain} />
+          </>
+        }
+        actions={
+          <>
+            {actions.map((action) => (
+              <SecondaryButton
+                key={action}
+                c={action === 'withdraw' ? 'var(--sg-bad)' : undefined}
+                onClick={() => setTask({ action, addresses: [address] })}
+              >
+                {t(`people.action.${action}`)}
+              </SecondaryButton>
+            ))}
+            {can('erasure.erase') && (
+              <ButtonLink variant="default" c="var(--sg-bad)" to="/people/erasure" search={{ address }}>
+                {t('erasure.title')}
+              </ButtonLink>
+            )}
+          </>
+        }
+      />
+      {showsProfile && (
+        <Card title={t('person.profile')}>
+          <QueryResult query={user}>{(row) => <Profile user={row} />}</QueryResult>
+        </Card>
+      )}
+      {showsKeys && (
+        <KeysSection
+          owner={address}
+          title={t('person.keys')}
+          none={t(isOurs ? 'person.noKeys' : 'person.noExternalKeys')}
+          aside={
+            isOurs
+              ? can('certificates.recover') && (
+                  <TextLink size="sm" to="/certificates/recovery" search={{ address }}>
+                    {t('nav.page.recovery')}
+                  </TextLink>
+                )
+              : can('keySearch.find') && (
+                  <TextLink size="sm" to="/certificates/servers">
+                    {t('person.findKeys')}
+                  </TextLink>
+                )
+          }
+        />
+      )}
+      {can('pdf.pairs') && <PairsTable address={address} />}
+      {!isOurs && can('webmail.accounts') && <AccountsTable address={address} />}
+      {can('directory.person') && <DirectoryFacts address={address} />}
+      {isOurs && can('deputies.list') && <DelegatesTable address={address} />}
+      <ActivitySections of="person" id={address} />
+      <UserDialog task={task} onClose={() => setTask(null)} />
+    </>
+  );
+}
+
+function Profile({ user: { name, department, aliases, state, keys } }: { user: UserRow }) {
+  const { t } = useTranslation();
+  return (
+    <DataList labelWidth={160}>
+      <Fact label={t('list.state')}>
+        <UserState state={state} />
+        <Hint>{t(`people.stateText.${state}`)}</Hint>
+      </Fact>
+      {name !== null && <Fact label={t('list.name')}>{name}</Fact>}
+      {department !== null && <Fact label={t('people.department')}>{department}</Fact>}
+      {aliases.length > 0 && (
+        <Fact label={t('people.aliases')}>
+          {aliases.map((alias) => (
+            <div key={alias}>
+              <AddressLink address={alias} />
+            </div>
+          ))}
+        </Fact>
+      )}
+      {keys.length > 0 && (
+        <Fact label={t('people.keys')}>
+          {keys.map((technology) => t(`technology.${technology}`)).join(', ')}
+        </Fact>
+      )}
+    </DataList>
+  );
+}

@@ -1,0 +1,96 @@
+/** What rules see for an address: its attributes and groups, their sources, and the rules that test them. */
+import { DataList, List, Stack } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { UserSource, UserView } from '../../../api/types.ts';
+import { Time } from '../../../components/format.tsx';
+import { Surface } from '../../../components/layout.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { Fact, Hint, StatusBadge } from '../../../components/text.tsx';
+import { conditionKindsQuery } from '../../policy/editor/condition-kinds.ts';
+import { describeCondition } from '../../policy/editor/describe-rule.ts';
+
+export function DirectoryFacts({ address }: { address: string }) {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['directory', 'person', address],
+    queryFn: () => api.directory.person.query({ address }),
+  });
+  return (
+    <Surface title={t('person.known')}>
+      <QueryResult query={query}>{(person) => <UserDetails person={person} />}</QueryResult>
+    </Surface>
+  );
+}
+
+function UserDetails({ person }: { person: UserView }) {
+  const { t } = useTranslation();
+  const { attributes, ways: memberships, sources, unknown } = person;
+  const isKnown = Object.keys(attributes).length + memberships.length > 0;
+  return (
+    <Stack gap="sm" className="sg-long">
+      {unknown && <Notice tone="warn">{t('person.unknown', { directory: unknown.directory })}</Notice>}
+      {!isKnown && !unknown && <Hint>{t('person.nobody')}</Hint>}
+      {isKnown && (
+        <DataList labelWidth={160}>
+          {Object.entries(attributes).map(([name, values]) => (
+            <Fact key={name} label={name}>
+              {values.join(', ')}
+            </Fact>
+          ))}
+          {memberships.length > 0 && (
+            <Fact label={t('people.groups')}>
+              {memberships
+                .map(({ name, through }) =>
+                  through === null ? name : `${name} (${t('person.through', { group: through })})`,
+                )
+                .join(', ')}
+            </Fact>
+          )}
+        </DataList>
+      )}
+      {sources.map((source) => (
+        <SourceItem key={`${source.kind} ${source.name}`} source={source} />
+      ))}
+      <Rules rules={person.rules} />
+    </Stack>
+  );
+}
+
+function SourceItem({ source: { kind, name, atMs, silence: outageReason } }: { source: UserSource }) {
+  const { t } = useTranslation();
+  return (
+    <Hint>
+      {t(`person.from.${kind}`, { name })}
+      {atMs !== null && (
+        <>
+          {' · '}
+          <Time atMs={atMs} />
+        </>
+      )}
+      {outageReason !== '' && ` · ${t('person.silent', { why: outageReason })}`}
+    </Hint>
+  );
+}
+
+const TONES = { always: 'good', never: 'none', perhaps: 'warn' } as const;
+
+function Rules({ rules }: Pick<UserView, 'rules'>) {
+  const { t } = useTranslation();
+  const { data: kinds } = useQuery(conditionKindsQuery);
+  if (!kinds) return null;
+  if (rules.length === 0) return null;
+  return (
+    <List size="sm" listStyleType="none" aria-label={t('person.rules')}>
+      {rules.map(({ rule, condition, answer }) => (
+        <List.Item key={`${rule} ${JSON.stringify(condition)}`}>
+          <StatusBadge tone={TONES[answer]} wraps>
+            {rule}: {describeCondition(condition, kinds, t)}: {t(`person.answer.${answer}`)}
+          </StatusBadge>
+        </List.Item>
+      ))}
+    </List>
+  );
+}

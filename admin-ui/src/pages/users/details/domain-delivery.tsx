@@ -1,0 +1,69 @@
+/** Where mail for a domain is delivered, and with which TLS policy. */
+
+import { DataList } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { RouteExplanation } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { ActionButton } from '../../../components/buttons.tsx';
+import { Card } from '../../../components/layout.tsx';
+import { TextLink } from '../../../components/links.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { Fact, Hint } from '../../../components/text.tsx';
+import { useAction } from '../../../components/use-action.ts';
+import { CheckResult } from '../../mail-flow/tls/tls-page.tsx';
+
+export function DomainDelivery({ domain, isOurs }: { domain: string; isOurs: boolean }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const route = useQuery({
+    queryKey: ['settings', 'route', domain],
+    queryFn: () => api.queue.explainRoute.query({ address: `postmaster@${domain}` }),
+  });
+  const cloud = useQuery({
+    queryKey: ['cloud', 'list'],
+    queryFn: () => api.cloud.list.query(),
+    enabled: can('cloud.list'),
+  });
+  const server = cloud.data?.find(({ settings }) =>
+    isOurs ? settings.domains.includes(domain) : settings.wayOut === 'tenant',
+  );
+  const check = useAction(() => api.tlsOut.check.query({ domain }));
+  return (
+    <Card title={t('domains.delivery')}>
+      <ErrorNotice error={cloud.error} />
+      {server && (
+        <Notice tone="calm">
+          <TextLink inherit to="/mail-flow/cloud/$name" params={{ name: server.name }}>
+            {t(isOurs ? 'domains.cloudHosts' : 'domains.cloudRelays', { name: server.name })}
+          </TextLink>
+        </Notice>
+      )}
+      {!(server && isOurs) && (
+        <>
+          <QueryResult query={route}>{(found) => <Route route={found} />}</QueryResult>
+          {can('tlsOut.check') && <ActionButton action={check}>{t('domains.checkTls')}</ActionButton>}
+          <div aria-live="polite">{check.data && <CheckResult result={check.data} />}</div>
+        </>
+      )}
+    </Card>
+  );
+}
+
+function Route({ route: { hops, takeTurns, row, pattern, tls } }: { route: RouteExplanation }) {
+  const { t } = useTranslation();
+  const servers = hops.map(({ host, mx, port }) =>
+    mx === null ? `${host}:${port}` : t('route.mx', { domain: mx }),
+  );
+  return (
+    <DataList labelWidth={200}>
+      <Fact label={t('domains.route')}>
+        {servers.join(t(takeTurns ? 'route.and' : 'route.else'))}
+        <Hint>{row === null ? t('route.dns') : t('route.row', { row, pattern })}</Hint>
+      </Fact>
+      <Fact label={t('domains.tlsPolicy')}>{t(`domains.tls.${tls}`, tls)}</Fact>
+    </DataList>
+  );
+}

@@ -1,0 +1,186 @@
+/** Everything that the gateway knows about one domain, ours or a partner's. */
+
+import { DataList, Group } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { getRouteApi } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { domainsQuery } from '../../../api/queries.ts';
+import type { LocatedName } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
+import { formatDate } from '../../../components/format.tsx';
+import { Card, PageHeader } from '../../../components/layout.tsx';
+import { ButtonLink, TextLink } from '../../../components/links.tsx';
+import { textOf } from '../../../components/list-view.ts';
+import { Notice } from '../../../components/notice.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { BodyText, Fact, Hint, StatusBadge } from '../../../components/text.tsx';
+import { DomainDialog, type DomainTask, domainColumns } from '../domain-settings.tsx';
+import { DomainDelivery } from './domain-delivery.tsx';
+import { Located } from './located.tsx';
+import { ActivitySections, KeysSection } from './sections.tsx';
+
+const route = getRouteApi('/domains/$domain');
+
+export function DomainPage() {
+  return (
+    <Located kind="domain" name={route.useParams().domain}>
+      {(located) => <DomainDetails key={located.name} {...located} />}
+    </Located>
+  );
+}
+
+function DomainDetails({ domain, isOurs }: LocatedName) {
+  const { t } = useTranslation();
+  const can = useCan();
+  return (
+    <>
+      <PageHeader
+        title={domain}
+        lead={t(isOurs ? 'domains.ours' : 'domains.partner')}
+        actions={
+          can(isOurs ? 'people.search' : 'externalUsers.list') && (
+            <ButtonLink
+              variant="default"
+              to={isOurs ? '/people' : '/external-users'}
+              search={{ search: `@${domain}` }}
+            >
+              {t('domains.showUsers')}
+            </ButtonLink>
+          )
+        }
+      />
+      {isOurs && can('people.domains') && <Settings domain={domain} />}
+      {can('queue.explainRoute') && <DomainDelivery domain={domain} isOurs={isOurs} />}
+      {isOurs && can('dkim.state') && <Dkim domain={domain} />}
+      {can('certificates.of') && (isOurs || can('certificates.conflicts')) && (
+        <KeysSection
+          owner={domain}
+          title={t('domainKeys.title')}
+          none={t(isOurs ? 'domains.noKeys' : 'domains.noPartnerKeys')}
+          aside={
+            isOurs &&
+            can('domainKeys.renew') && (
+              <TextLink size="sm" to="/certificates/authorities">
+                {t('domains.manageKeys')}
+              </TextLink>
+            )
+          }
+        />
+      )}
+      {!isOurs && can('discovery.state') && <DiscoveredKeys domain={domain} />}
+      <ActivitySections of="domain" id={domain} />
+    </>
+  );
+}
+
+function Settings({ domain }: { domain: string }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [task, setTask] = useState<DomainTask | null>(null);
+  const query = useQuery({
+    ...domainsQuery,
+    select: (rows) => rows.find((row) => row.domain === domain) ?? null,
+  });
+  return (
+    <Card title={t('domains.settings')}>
+      <QueryResult query={query}>
+        {(row) =>
+          row && (
+            <>
+              <DataList labelWidth={200}>
+                {domainColumns([row], t).map((column) => (
+                  <Fact key={column.label} label={column.label}>
+                    {textOf(column, row)}
+                  </Fact>
+                ))}
+              </DataList>
+              <Group gap="sm">
+                {can('people.setRecipientCheck') && (
+                  <SecondaryButton onClick={() => setTask({ action: 'edit', row })}>
+                    {t('domains.edit')}
+                  </SecondaryButton>
+                )}
+                {can('people.removeDomain') && (
+                  <SecondaryButton c="var(--sg-bad)" onClick={() => setTask({ action: 'remove', row })}>
+                    {t('domains.remove')}
+                  </SecondaryButton>
+                )}
+              </Group>
+            </>
+          )
+        }
+      </QueryResult>
+      <DomainDialog task={task} onClose={() => setTask(null)} />
+    </Card>
+  );
+}
+
+function Dkim({ domain }: { domain: string }) {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['dkim'],
+    queryFn: () => api.dkim.state.query(),
+    select: ({ domains }) => domains.find((row) => row.domain === domain)?.keys ?? [],
+  });
+  const link = (
+    <TextLink size="sm" to="/mail-flow/dkim">
+      {t('dkim.title')}
+    </TextLink>
+  );
+  return (
+    <Card title="DKIM" aside={link}>
+      <QueryResult query={query}>
+        {(keys) => (
+          <>
+            {!keys.some(({ status }) => status === 'signing') && <Hint>{t('dkim.unsigned')}</Hint>}
+            {keys.toReversed().map(({ name, status }) => (
+              <StatusBadge key={name} tone={status === 'signing' ? 'good' : 'none'} wraps>
+                {name}: {t(`dkim.status.${status}`)}
+              </StatusBadge>
+            ))}
+          </>
+        )}
+      </QueryResult>
+    </Card>
+  );
+}
+
+/** The keys that a partner's gateway has published. */
+function DiscoveredKeys({ domain }: { domain: string }) {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['discovery'],
+    queryFn: () => api.discovery.state.query(),
+    select: ({ discovered }) => discovered.find((row) => row.domain === domain) ?? null,
+  });
+  const link = (
+    <TextLink size="sm" to="/certificates/discovery">
+      {t('nav.page.discovery')}
+    </TextLink>
+  );
+  return (
+    <Card title={t('domains.discovered.title')} aside={link}>
+      <QueryResult query={query}>
+        {(row) => (
+          <>
+            {!row?.keys.length && <Hint>{t('domains.discovered.none')}</Hint>}
+            {row?.keys.map(({ id, technology, expiresAtMs, problem }) => (
+              <BodyText key={id}>
+                {t(expiresAtMs === null ? 'domainKeys.noEnd' : 'domainKeys.until', {
+                  technology: t(`technology.${technology}`),
+                  day: formatDate(expiresAtMs ?? 0),
+                })}{' '}
+                {problem && <StatusBadge tone="bad">{t(`certificateState.${problem}`)}</StatusBadge>}
+              </BodyText>
+            ))}
+            {row?.isCovered === false && <Notice tone="warn">{t('domains.discovered.unused')}</Notice>}
+            {row?.pending && <Notice tone="warn">{t('domains.discovered.pending')}</Notice>}
+          </>
+        )}
+      </QueryResult>
+    </Card>
+  );
+}

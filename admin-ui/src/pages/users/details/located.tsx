@@ -1,0 +1,33 @@
+/** Resolves the address or domain in the URL. */
+import { useQuery } from '@tanstack/react-query';
+import type { ReactNode } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { LocatedName } from '../../../api/types.ts';
+import { PageHeader } from '../../../components/layout.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { LookUpButton } from '../look-up-button.tsx';
+
+interface LocatedProps {
+  readonly kind: 'address' | 'domain';
+  readonly name: string;
+  children(located: LocatedName): ReactNode;
+}
+
+export function Located({ kind, name, children }: LocatedProps) {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['people', 'locate', name],
+    queryFn: () => api.people.locate.query({ name }),
+  });
+  if (query.data && query.data.name.includes('@') === (kind === 'address')) return children(query.data);
+  return (
+    <>
+      {!query.isPending && <PageHeader title={name} actions={<LookUpButton kind={kind} />} />}
+      <QueryResult query={query}>
+        {() => <Notice tone="calm">{t(`person.malformed.${kind}`)}</Notice>}
+      </QueryResult>
+    </>
+  );
+}

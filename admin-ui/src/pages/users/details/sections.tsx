@@ -1,0 +1,112 @@
+/** The sections that the pages of users and domains share. Each is shown only to roles that may read it. */
+
+import { useQuery } from '@tanstack/react-query';
+import { useNavigate } from '@tanstack/react-router';
+import type { ReactNode } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { viewedNowMs } from '../../../api/past.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { formatDate } from '../../../components/format.tsx';
+import { Surface } from '../../../components/layout.tsx';
+import { certificateLink } from '../../../components/links.tsx';
+import { DataTable } from '../../../components/lists.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { Hint } from '../../../components/text.tsx';
+import { eventColumns } from '../../audit-log/event-row.tsx';
+import { shortName } from '../../certificates/certificate-text.ts';
+import { CertificateState, stateOf } from '../../certificates/list/certificate-state.tsx';
+
+const CHECKING_POLL_MS = 2_000;
+
+interface KeysProps {
+  /** An address or a domain. */
+  readonly owner: string;
+  readonly title: string;
+  readonly none: string;
+  readonly aside?: ReactNode;
+}
+
+export function KeysSection({ owner, title, none, aside }: KeysProps) {
+  const { t } = useTranslation();
+  const navigate = useNavigate();
+  const query = useQuery({
+    queryKey: ['certificates', 'of', owner],
+    queryFn: () => api.certificates.of.query({ owner }),
+    refetchInterval: ({ state }) =>
+      state.data?.some((row) => row.isBeingChecked) === true && CHECKING_POLL_MS,
+  });
+  return (
+    <Surface title={title} aside={aside} flush>
+      <QueryResult query={query}>
+        {(rows) => (
+          <DataTable
+            bare
+            name={title}
+            rows={rows}
+            columns={[
+              {
+                label: t('person.key.type'),
+                value: (row) => t(`technology.${row.technology}`),
+                fit: 'nowrap',
+              },
+              { label: t('list.name'), value: (row) => shortName(row.name) },
+              {
+                label: t('person.key.usage'),
+                value: (row) => row.usage.map((usage) => t(`person.key.${usage}`)).join(', '),
+              },
+              { label: t('list.issuer'), value: (row) => shortName(row.issuer) },
+              {
+                label: t('person.key.expires'),
+                value: (row) => row.notAfterMs,
+                render: (row) =>
+                  row.notAfterMs === null ? t('person.key.never') : formatDate(row.notAfterMs),
+                isTime: true,
+              },
+              {
+                label: t('list.state'),
+                value: (row) => t(`certificateState.${stateOf(row, viewedNowMs())}`),
+                render: (row) => <CertificateState row={row} />,
+              },
+            ]}
+            rowKey={(row) => row.id}
+            onOpen={(row) => void navigate(certificateLink(row.id))}
+            empty={
+              <Hint px="md" pb="md">
+                {none}
+              </Hint>
+            }
+          />
+        )}
+      </QueryResult>
+    </Surface>
+  );
+}
+
+export function ActivitySections({ of, id }: { of: 'person' | 'domain'; id: string }) {
+  const can = useCan();
+  return can('audit.history') && <History of={of} id={id} />;
+}
+
+function History(subject: { of: 'person' | 'domain'; id: string }) {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['events', 'history', subject],
+    queryFn: () => api.audit.history.query(subject),
+  });
+  return (
+    <Surface title={t('person.history')} flush>
+      <QueryResult query={query}>
+        {(rows) => (
+          <DataTable
+            bare
+            name={t('person.history')}
+            rows={rows.toReversed()}
+            columns={eventColumns<(typeof rows)[number]>(t)}
+            rowKey={(row) => row.position}
+          />
+        )}
+      </QueryResult>
+    </Surface>
+  );
+}

@@ -1,0 +1,102 @@
+/** The gateway's mail domains, which determine whether a message is incoming, outgoing or internal. */
+
+import { TextInput } from '@mantine/core';
+import { IconPencil, IconTrash, IconWorld } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { useNavigate } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { domainsQuery } from '../../api/queries.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { domainLink } from '../../components/address-link.tsx';
+import { AddButton } from '../../components/buttons.tsx';
+import { FormDialog } from '../../components/form-dialog.tsx';
+import { EmptyList, PageHeader } from '../../components/layout.tsx';
+import { DataTable } from '../../components/lists.tsx';
+import { OrganisationSelect } from '../../components/organisation-select.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { RowMenu } from '../../components/row-menu.tsx';
+import { useForm } from '../../components/use-form.ts';
+import { DomainDialog, type DomainTask, domainColumns } from './domain-settings.tsx';
+import { LookUpButton } from './look-up-button.tsx';
+
+export function DomainsPage() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const navigate = useNavigate();
+  const [isAdding, setAdding] = useState(false);
+  const [task, setTask] = useState<DomainTask | null>(null);
+  const query = useQuery(domainsQuery);
+  const items = [
+    { action: 'edit', icon: IconPencil, shown: can('people.setRecipientCheck') },
+    { action: 'remove', icon: IconTrash, shown: can('people.removeDomain'), dangerous: true },
+  ] as const;
+  return (
+    <>
+      <PageHeader
+        title={t('domains.title')}
+        lead={t('domains.lead')}
+        actions={
+          <>
+            <LookUpButton kind="domain" />
+            {can('people.addDomain') && (
+              <AddButton onClick={() => setAdding(true)}>{t('domains.add')}</AddButton>
+            )}
+          </>
+        }
+      />
+      <QueryResult query={query}>
+        {(rows) => (
+          <DataTable
+            name={t('domains.title')}
+            rows={rows}
+            columns={[{ label: t('list.domain'), value: (row) => row.domain }, ...domainColumns(rows, t)]}
+            rowKey={(row) => row.domain}
+            onOpen={(row) => void navigate(domainLink(row.domain))}
+            rowActions={(row) =>
+              items.some(({ shown }) => shown) && (
+                <RowMenu
+                  label={t('people.actionsFor', { address: row.domain })}
+                  items={items}
+                  labelOf={(action) => t(`domains.${action}`)}
+                  onAction={(action) => setTask({ action, row })}
+                />
+              )
+            }
+            empty={<EmptyList icon={IconWorld} topic="domains.none" />}
+          />
+        )}
+      </QueryResult>
+      {isAdding && <AddDomainDialog onClose={() => setAdding(false)} />}
+      <DomainDialog task={task} onClose={() => setTask(null)} />
+    </>
+  );
+}
+
+function AddDomainDialog({ onClose }: { onClose(): void }) {
+  const { t } = useTranslation();
+  const form = useForm({ domain: '', organisation: '' });
+  const { organisation } = form.values;
+  const domain = form.values.domain.trim();
+  return (
+    <FormDialog
+      title={t('domains.add')}
+      action={t('add')}
+      form={form}
+      onClose={onClose}
+      onSubmit={() => api.people.addDomain.mutate({ domain, ...(organisation !== '' && { organisation }) })}
+      success={t('people.added', { address: domain })}
+      invalidates={[domainsQuery.queryKey, ['organisations'], ['people']]}
+    >
+      <TextInput
+        label={t('list.domain')}
+        placeholder="example.org"
+        {...form.field('domain')}
+        required
+        data-autofocus
+      />
+      <OrganisationSelect label={t('organisations.owner')} none="" {...form.field('organisation')} />
+    </FormDialog>
+  );
+}

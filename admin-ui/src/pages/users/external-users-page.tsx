@@ -1,0 +1,83 @@
+/** The external users for whom the gateway holds keys, PDF passwords or a webmail account. */
+
+import { IconAddressBook } from '@tabler/icons-react';
+import { getRouteApi, useNavigate } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { ExternalUserRow } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { DomainLink } from '../../components/address-link.tsx';
+import { EmptyList, PageHeader } from '../../components/layout.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { PagedTable, TableFilter } from '../../components/lists.tsx';
+import { AccountState } from '../webmail/accounts-tab.tsx';
+import { LookUpButton } from './look-up-button.tsx';
+
+const route = getRouteApi('/external-users');
+
+const SOURCES = [
+  { name: 'smime', needs: 'certificates.list' },
+  { name: 'openpgp', needs: 'certificates.list' },
+  { name: 'pdf', needs: 'pdf.pairs' },
+  { name: 'webmail', needs: 'webmail.accounts' },
+] as const;
+
+const domainOf = ({ address }: ExternalUserRow): string => address.slice(address.lastIndexOf('@') + 1);
+
+export function ExternalUsersPage() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const navigate = useNavigate();
+  const { search } = route.useSearch();
+  const [filter, setFilter] = useState('');
+  const sources = SOURCES.filter(({ needs }) => can(needs)).map(({ name }) => name);
+  const having = sources.find((name) => name === filter) ?? null;
+  const columnOf = (name: (typeof sources)[number]): Column<ExternalUserRow> => ({
+    label: t(`externalUsers.source.${name}`),
+    order: name,
+    ...(name === 'webmail'
+      ? {
+          value: ({ webmail }) => webmail && t(`webmail.state.${webmail}`),
+          render: ({ webmail }) => webmail && <AccountState state={webmail} />,
+        }
+      : { value: (row) => row[name] || null, fit: 'number' }),
+  });
+  return (
+    <>
+      <PageHeader
+        title={t('externalUsers.title')}
+        lead={t('externalUsers.lead')}
+        actions={<LookUpButton kind="address" />}
+      />
+      <PagedTable
+        key={search}
+        name={t('externalUsers.title')}
+        placeholder={t('externalUsers.placeholder')}
+        initialSearch={search}
+        queryKey={['externalUsers', having]}
+        fetchPage={(request) => api.externalUsers.list.query({ ...request, having })}
+        columns={[
+          { label: t('list.address'), value: (row) => row.address, order: 'address' },
+          {
+            label: t('list.domain'),
+            value: domainOf,
+            render: (row) => <DomainLink domain={domainOf(row)} />,
+          },
+          ...sources.map(columnOf),
+        ]}
+        rowKey={(row) => row.address}
+        onOpen={({ address }) => void navigate({ to: '/external-users/$address', params: { address } })}
+        toolbar={
+          <TableFilter
+            label={t('externalUsers.having')}
+            choices={sources.map((value) => ({ value, label: t(`externalUsers.source.${value}`) }))}
+            value={filter}
+            onChange={setFilter}
+          />
+        }
+        empty={having === null ? <EmptyList icon={IconAddressBook} topic="externalUsers.none" /> : undefined}
+      />
+    </>
+  );
+}

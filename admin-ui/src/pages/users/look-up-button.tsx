@@ -1,0 +1,39 @@
+/** Opens the page of an address or domain that is not in a list. */
+import { TextInput } from '@mantine/core';
+import { useNavigate } from '@tanstack/react-router';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { addressLink, domainLink } from '../../components/address-link.tsx';
+import { SecondaryButton } from '../../components/buttons.tsx';
+import { FormDialog } from '../../components/form-dialog.tsx';
+import { useForm } from '../../components/use-form.ts';
+
+export function LookUpButton({ kind }: { kind: 'address' | 'domain' }) {
+  const { t } = useTranslation();
+  const navigate = useNavigate();
+  const [opened, setOpened] = useState(false);
+  const form = useForm({ name: '' });
+  const name = form.values.name.trim();
+  return (
+    <>
+      <SecondaryButton onClick={() => setOpened(true)}>{t(`person.lookUp.${kind}`)}</SecondaryButton>
+      <FormDialog
+        opened={opened}
+        title={t(`person.lookUp.${kind}`)}
+        action={t('person.look')}
+        form={form}
+        blocked={name === ''}
+        onClose={() => setOpened(false)}
+        onSubmit={() => (kind === 'address' ? navigate(addressLink(name)) : navigate(domainLink(name)))}
+      >
+        <TextInput
+          label={t(`list.${kind}`)}
+          {...form.field('name')}
+          maxLength={320}
+          required
+          data-autofocus
+        />
+      </FormDialog>
+    </>
+  );
+}
