@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import react from '@vitejs/plugin-react';
 import { defineConfig, type Plugin } from 'vite';
+import { textsOnDemand } from './plugins/texts.ts';
 
 const COMPRESSIBLE = /\.(js|css|svg|json)$/;
 const COMPRESS_BYTES_MIN = 1024; // Below that a copy saves no packet.
@@ -35,26 +36,26 @@ function compressedCopies(): Plugin {
 }
 
 /**
- * A few large files pack a sixth better than one for each page and each shared part. What the sign-in needs comes first; the
- * pages come in one file when the first of them is opened.
+ * The sign-in page, the frame and the overview come in one file. Library code that several other pages use comes in a
+ * second one, because many small files compress badly. Each page then adds only its own code.
  */
 const GROUPS = [
   { name: 'frame', tags: ['$initial' as const] },
-  { name: 'pages', test: /(?<!\/locale\/[a-z]{2})\.(tsx?|m?js|css)$/ },
+  { name: 'shared', test: /node_modules|\/src\/components\//, minShareCount: 2 },
 ];
 
 /** The gateway behind the development server. The default is the address that `npm start` listens on. */
 const GATEWAY_URL = process.env.SEALGATE_DEV_GATEWAY ?? 'http://127.0.0.1:8080';
 
 export default defineConfig({
-  plugins: [react(), compressedCopies()],
+  plugins: [react(), textsOnDemand(), compressedCopies()],
   server: { proxy: { '^/(trpc|api|log-export)/': { target: GATEWAY_URL, changeOrigin: true } } },
   build: {
     target: 'es2022',
     modulePreload: { polyfill: false },
     assetsInlineLimit: 0,
     sourcemap: false,
-    chunkSizeWarningLimit: 1_000, // kB before packing; test/system/e2e/management-page.test.ts has the limit that counts.
+    chunkSizeWarningLimit: 1_000, // kB before packing; test/system/e2e/page-size.test.ts has the limits that count.
     rolldownOptions: { output: { codeSplitting: { groups: GROUPS } } },
     license: { fileName: 'licenses.md' }, // Of all that is inside: their texts must go along.
   },

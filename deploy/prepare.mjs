@@ -69,7 +69,7 @@ export function ensureInstalled({ withTools: wantsTools }) {
 
 /** Builds the admin UI if its sources have changed. */
 export function ensurePageBuilt() {
-  const ui = ['index.html', 'package.json', 'vite.config.ts', 'src', 'public'].map((p) =>
+  const ui = ['index.html', 'package.json', 'vite.config.ts', 'plugins', 'src', 'public'].map((p) =>
     join('admin-ui', p),
   );
   const sources = hashOf([...ui, 'locales', 'package-lock.json']);

@@ -1,6 +1,6 @@
 /** The API client. It is typed by the server's router, which is the only thing the admin UI imports from the server. */
 
-import { createTRPCClient, httpBatchLink, TRPCClientError, type TRPCLink } from '@trpc/client';
+import { createTRPCClient, httpBatchLink, splitLink, TRPCClientError, type TRPCLink } from '@trpc/client';
 import { observable } from '@trpc/server/observable';
 import type { AdminRouter } from '../../../node/admin/server/admin-router.ts';
 import { VIEWED_AT } from './past.ts';
@@ -41,22 +41,26 @@ for (const event of ['pointerdown', 'keydown', 'wheel', 'touchstart'] as const) 
   addEventListener(event, recordInput, { passive: true, capture: true });
 }
 
+const batchLink = (): TRPCLink<AdminRouter> =>
+  httpBatchLink({
+    url: '/trpc',
+    maxItems: BATCH_CALLS_MAX,
+    maxURLLength: URL_CHARS_MAX,
+    headers: ({ opList }) => ({
+      'x-sealgate-request': 'page',
+      // Session calls always apply to the present, whichever moment is being viewed.
+      ...(VIEWED_AT === null || opList.every(({ path }) => path.startsWith('session.'))
+        ? {}
+        : { 'x-sealgate-at': VIEWED_AT }),
+      ...(Date.now() - lastInputMs > IDLE_AFTER_MS ? { 'x-sealgate-idle': '1' } : {}),
+    }),
+  });
+
 export const api = createTRPCClient<AdminRouter>({
   links: [
     confirmationLink,
-    httpBatchLink({
-      url: '/trpc',
-      maxItems: BATCH_CALLS_MAX,
-      maxURLLength: URL_CHARS_MAX,
-      headers: ({ opList }) => ({
-        'x-sealgate-request': 'page',
-        // Session calls always apply to the present, whichever moment is being viewed.
-        ...(VIEWED_AT === null || opList.every(({ path }) => path.startsWith('session.'))
-          ? {}
-          : { 'x-sealgate-at': VIEWED_AT }),
-        ...(Date.now() - lastInputMs > IDLE_AFTER_MS ? { 'x-sealgate-idle': '1' } : {}),
-      }),
-    }),
+    // The menu's counters may wait for an unreachable gateway, which must not delay the page's own calls.
+    splitLink({ condition: ({ path }) => path === 'status.counters', true: batchLink(), false: batchLink() }),
   ],
 });
 

@@ -3,6 +3,7 @@ import { MutationCache, QueryCache, QueryClient, type QueryKey } from '@tanstack
 import { isApiError, isSignedOut } from '../api/client.ts';
 
 export const SESSION_KEY = ['session'];
+export const COUNTERS_KEY = ['counters'];
 const STALE_MS = 5_000;
 const RETRIES = 2;
 const RETRY_MS = 5_000; // While the gateway is restarting or unreachable.
@@ -15,7 +16,7 @@ function onError(error: unknown): void {
 
 export const queryClient: QueryClient = new QueryClient({
   queryCache: new QueryCache({ onError }),
-  mutationCache: new MutationCache({ onError }),
+  mutationCache: new MutationCache({ onError, onSuccess: () => void invalidate(COUNTERS_KEY) }),
   defaultOptions: {
     queries: {
       staleTime: STALE_MS,

@@ -1,12 +1,34 @@
 /** The menu and the tabs. */
+import { useQuery } from '@tanstack/react-query';
 import { Link, Navigate } from '@tanstack/react-router';
 import { type ReactNode, useId } from 'react';
 import { useTranslation } from 'react-i18next';
+import { api } from '../api/client.ts';
+import { COUNTERS_KEY } from '../api/query-client.ts';
+import { useCan } from '../auth/use-session.ts';
 import type { MenuItem, Page } from './navigation.ts';
 import { linkTo, useCurrentPage, useMenu } from './use-navigation.ts';
 
+const REFRESH_MS = 30_000;
+const COUNT_SHOWN_MAX = 999;
+
+/** The counter of the first of these pages that has one. Null if there is nothing to report. */
+function useCounter(pages: readonly Page[]) {
+  const name = pages.find(({ counter }) => counter)?.counter;
+  const { data, isError } = useQuery({
+    queryKey: COUNTERS_KEY,
+    queryFn: () => api.status.counters.query(),
+    enabled: useCan()('status.counters') && name !== undefined,
+    staleTime: REFRESH_MS,
+    refetchInterval: REFRESH_MS,
+  });
+  const counter = name && !isError && data?.[name];
+  return counter && (counter.count > 0 || counter.isPartial) ? { name, ...counter } : null;
+}
+
 interface PageLinkProps {
-  readonly page: Page;
+  /** The link leads to the first of them. */
+  readonly pages: readonly Page[];
   readonly className: string;
   readonly isCurrent: boolean;
   readonly children: ReactNode;
@@ -14,14 +36,29 @@ interface PageLinkProps {
 }
 
 /** The router would mark `/mails` as current in each of its views, so the list of pages decides that instead. */
-function PageLink({ page, isCurrent, ...props }: PageLinkProps) {
+function PageLink({ pages, isCurrent, children, ...props }: PageLinkProps) {
+  const { t } = useTranslation();
+  const counter = useCounter(pages);
+  const meaning = counter && t(`nav.counter.${counter.name}`, { number: counter.count });
+  const isMore = counter && (counter.isPartial || counter.count > COUNT_SHOWN_MAX);
   return (
     <Link
-      {...linkTo(page)}
+      {...linkTo(pages[0] as Page)}
       {...props}
       activeOptions={{ exact: true }}
       {...(isCurrent && { 'aria-current': 'page', 'data-status': 'active' })}
-    />
+      title={counter?.isPartial ? `${meaning}. ${t('nav.counter.partial')}` : (meaning ?? undefined)}
+    >
+      {children}
+      {counter && (
+        <span
+          className="sg-counter"
+          aria-hidden // The link's title says it in words.
+          data-kind={counter.name}
+          data-count={`${Math.min(counter.count, COUNT_SHOWN_MAX)}${isMore ? '+' : ''}`}
+        />
+      )}
+    </Link>
   );
 }
 
@@ -30,14 +67,9 @@ export function Menu({ onChosen }: { onChosen(): void }) {
   const id = useId();
   const current = useCurrentPage().item;
   const items = useMenu();
-  const renderItem = ({ label, icon: Icon, pages: [first] }: MenuItem) => (
+  const renderItem = ({ label, icon: Icon, pages }: MenuItem) => (
     <li key={label}>
-      <PageLink
-        page={first as Page}
-        className="sg-nav"
-        isCurrent={label === current?.label}
-        onClick={onChosen}
-      >
+      <PageLink pages={pages} className="sg-nav" isCurrent={label === current?.label} onClick={onChosen}>
         <Icon size={17} stroke={1.7} aria-hidden />
         {t(label)}
       </PageLink>
@@ -60,7 +92,7 @@ export function PageTabs() {
   return (
     <nav className="sg-tabs" aria-label={t(item.label)}>
       {item.pages.map((page) => (
-        <PageLink key={page.name} page={page} className="sg-tab" isCurrent={page === current}>
+        <PageLink key={page.name} pages={[page]} className="sg-tab" isCurrent={page === current}>
           {t(`nav.page.${page.name}`)}
         </PageLink>
       ))}

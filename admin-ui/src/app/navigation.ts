@@ -40,6 +40,8 @@ export interface Page {
   readonly opensWith?: string;
   /** The section of the manual: a file in `docs/` without `.md`, and optionally an anchor. */
   readonly help: string;
+  /** The number shown beside the page's menu item and tab. */
+  readonly counter?: 'quarantined' | 'queued' | 'approvals' | 'expiring' | 'alerts';
   /** Reached by a link or the search, not by the menu or a tab. */
   readonly isUnlisted?: boolean;
   readonly isDemoOnly?: boolean;
@@ -83,8 +85,8 @@ const UNLISTED = { isUnlisted: true };
 export const MENU: readonly MenuItem[] = [
   single('mail', IconHeartbeat, 'overview', '/', 'status.overview', 'operations/monitoring#overview-page'),
   single('mail', IconMail, 'messages', '/mails', 'mails.list', 'guides/operating#message-tracking'),
-  single('mail', IconMailPause, 'quarantine', '/mails/held', 'queue.heldEverywhere', 'guides/operating#queue-and-quarantine'),
-  single('mail', IconClock, 'queue', '/mail-flow/queue', 'queue.queuedEverywhere', 'guides/operating#queue-and-quarantine'),
+  single('mail', IconMailPause, 'quarantine', '/mails/held', 'queue.heldEverywhere', 'guides/operating#queue-and-quarantine', { counter: 'quarantined' }),
+  single('mail', IconClock, 'queue', '/mail-flow/queue', 'queue.queuedEverywhere', 'guides/operating#queue-and-quarantine', { counter: 'queued' }),
   single('mail', IconInbox, 'mailbox', '/mailbox', 'mailbox.list', 'install/first-run', { isDemoOnly: true }),
 
   single('encryption', IconListDetails, 'policy', '/rules', 'policy.state', 'guides/rules'),
@@ -92,7 +94,7 @@ export const MENU: readonly MenuItem[] = [
     page('certificates', '/certificates', 'certificates.list', 'guides/keys'),
     page('conflicts', '/certificates/conflicts', 'certificates.conflicts', 'guides/keys#keys-learned-from-incoming-mail'),
     page('trusted', '/certificates/trusted', 'publicRoots.list', 'guides/trust'),
-    page('expiring', '/certificates/ending', 'certificates.endings', 'guides/keys#expiry'),
+    page('expiring', '/certificates/ending', 'certificates.endings', 'guides/keys#expiry', { counter: 'expiring' }),
     page('keyServers', '/certificates/servers', 'keySearch.state', 'guides/keys#look-up-keys'),
     page('discovery', '/certificates/discovery', 'discovery.state', 'guides/keys#domain-key-discovery'),
     page('authorities', '/certificates/authorities', 'authorities.list', 'guides/certificate-authorities'),
@@ -129,7 +131,7 @@ export const MENU: readonly MenuItem[] = [
     page('setup', '/system/setup', 'setup.carryOut', 'install/first-run#use-the-setup-wizard', { opensWith: 'setup.state' }),
   ]),
   single('configuration', IconServer2, 'cluster', '/cluster', 'cluster.status', 'operations/clustering', { needsInPast: ['keyHome.status'] }),
-  single('configuration', IconBell, 'alerts', '/system/alarms', 'alarms.channels', 'operations/monitoring#alert-channels'),
+  single('configuration', IconBell, 'alerts', '/system/alarms', 'alarms.channels', 'operations/monitoring#alert-channels', { counter: 'alerts' }),
 
   tabbed('access', IconShieldCheck, 'operators', [
     page('operators', '/operators', 'operators.list', 'operations/roles'),
@@ -139,7 +141,7 @@ export const MENU: readonly MenuItem[] = [
     // Not `organisations.list`, which every operator may call in order to select a rule set.
     page('organisations', '/operators/organisations', 'operators.list', 'guides/organisations'),
   ]),
-  single('access', IconChecks, 'approvals', '/approvals', 'approvals.list', 'operations/roles#four-eyes-approval'),
+  single('access', IconChecks, 'approvals', '/approvals', 'approvals.list', 'operations/roles#four-eyes-approval', { counter: 'approvals' }),
   tabbed('access', IconBook2, 'auditLog', [
     page('events', '/log', 'audit.events', 'operations/audit#search-the-audit-log'),
     page('compare', '/log/difference', 'audit.difference', 'operations/audit#compare-two-states'),

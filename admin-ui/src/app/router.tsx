@@ -1,4 +1,4 @@
-/** The UI's routes and error pages. Pages are loaded lazily, after sign-in. */
+/** The UI's routes and error pages. All pages but the overview are loaded on demand. */
 
 import { Button, Stack } from '@mantine/core';
 import {
@@ -8,11 +8,14 @@ import {
   lazyRouteComponent as lazy,
   type RouteComponent,
 } from '@tanstack/react-router';
+import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
+import { MissingFileError, reloadWhenReachable } from '../api/missing-file.ts';
 import { VIEWED_AT } from '../api/past.ts';
 import { PageHeader } from '../components/layout.tsx';
 import { ButtonLink } from '../components/links.tsx';
 import { Notice } from '../components/notice.tsx';
+import { OverviewPage } from '../pages/overview/overview-page.tsx';
 import { AuthGate } from './auth-gate.tsx';
 import { FirstPage } from './menu.tsx';
 
@@ -58,6 +61,7 @@ const root = createRootRoute({
   },
 });
 
+const overview = createRoute({ getParentRoute: () => root, path: '/', component: OverviewPage });
 const mails = createRoute({
   getParentRoute: () => root,
   path: '/mails',
@@ -145,7 +149,7 @@ const page = <Path extends string, Name extends string>(
 
 export const router = createRouter({
   routeTree: root.addChildren([
-    page('/', () => import('../pages/overview/overview-page.tsx'), 'OverviewPage'),
+    overview,
     mails,
     page('/mails/held', () => import('../pages/messages/quarantine-page.tsx'), 'QuarantinePage'),
     page('/mails/$spoolId', () => import('../pages/messages/message-page.tsx'), 'MessagePage'),
@@ -289,14 +293,22 @@ function NotFound() {
   );
 }
 
-/** Reports a bug in the UI and offers to reload. */
+/** Reports a bug in the UI and offers to reload. If a file is missing, it reloads by itself. */
 function UnexpectedError({ error }: { error: unknown }) {
   const { t } = useTranslation();
+  const isFileMissing = error instanceof MissingFileError;
+  useEffect(() => {
+    if (isFileMissing) void reloadWhenReachable();
+  }, [isFileMissing]);
   return (
     <Stack p="md" align="flex-start">
-      <Notice tone="bad" title={t('unexpected.title')}>
-        {t('unexpected.text')} ({error instanceof Error ? error.message : String(error)})
-      </Notice>
+      {isFileMissing ? (
+        <Notice tone="calm">{t('nav.missingFile')}</Notice>
+      ) : (
+        <Notice tone="bad" title={t('unexpected.title')}>
+          {t('unexpected.text')} ({error instanceof Error ? error.message : String(error)})
+        </Notice>
+      )}
       <Button onClick={() => location.reload()}>{t('unexpected.reload')}</Button>
     </Stack>
   );

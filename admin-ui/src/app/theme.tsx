@@ -8,6 +8,7 @@ import {
   MantineProvider,
   mergeThemeOverrides,
 } from '@mantine/core';
+import { IconUpload } from '@tabler/icons-react';
 import { type ReactNode, useMemo } from 'react';
 import { useTranslation } from 'react-i18next';
 
@@ -57,7 +58,6 @@ const theme = createTheme({
     // A typed thousands separator would be read as a decimal point: 1.000 and 1,000 would both be 1.
     NumberInput: { defaultProps: { allowDecimal: false } },
     Select: { defaultProps: { allowDeselect: false } },
-    Tooltip: { defaultProps: { withArrow: true, multiline: true, maw: 320 } },
   },
 });
 
@@ -119,7 +119,15 @@ export function ThemeProvider({ children }: { children: ReactNode }) {
     () =>
       mergeThemeOverrides(theme, {
         components: {
-          FileInput: { defaultProps: { clearButtonProps: { 'aria-label': t('dryRun.withoutFile') } } },
+          FileInput: {
+            classNames: { input: 'sg-file' },
+            defaultProps: {
+              placeholder: t('nav.chooseFile'),
+              leftSection: <IconUpload size={16} aria-hidden />,
+              leftSectionPointerEvents: 'none',
+              clearButtonProps: { 'aria-label': t('dryRun.withoutFile') },
+            },
+          },
           PasswordInput: {
             defaultProps: {
               visibilityToggleFocusable: true,

@@ -1,6 +1,6 @@
 /** Formats times, numbers and sizes for the current language and the browser's region. */
 
-import { Text, Tooltip } from '@mantine/core';
+import { Text } from '@mantine/core';
 import i18next from 'i18next';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -66,11 +66,9 @@ export function RelativeTime({ atMs }: { atMs: number }) {
     return () => clearInterval(timer);
   }, []);
   return (
-    <Tooltip label={formatDateTime(atMs)}>
-      <time dateTime={new Date(atMs).toISOString()}>
-        {VIEWED_AT === null ? relative(atMs, Math.max(nowMs, atMs)) : formatDateTime(atMs)}
-      </time>
-    </Tooltip>
+    <time dateTime={new Date(atMs).toISOString()} title={formatDateTime(atMs)}>
+      {VIEWED_AT === null ? relative(atMs, Math.max(nowMs, atMs)) : formatDateTime(atMs)}
+    </time>
   );
 }
 

@@ -1,12 +1,16 @@
-/** The UI's languages. Each catalogue is complete (test/system/e2e/translations.test.ts), so only the selected one is loaded. */
+/**
+ * The UI's languages. Each catalogue is complete (test/system/e2e/translations.test.ts), so only the selected one is
+ * loaded, in the two parts that admin-ui/plugins/texts.ts makes of it.
+ */
+import { CATALOGUES, START_PREFIXES } from 'virtual:texts';
 import i18next from 'i18next';
 import { initReactI18next } from 'react-i18next';
+import { orMissingFile, reloadWhenReachable } from '../api/missing-file.ts';
 
 export const LANGUAGES = { en: 'English', de: 'Deutsch', nl: 'Nederlands' } as const;
 export type Language = keyof typeof LANGUAGES;
 
 const STORAGE_KEY = 'sealgate-language';
-const CATALOGUES = { en: () => import('./en.ts'), de: () => import('./de.ts'), nl: () => import('./nl.ts') };
 
 const isLanguage = (text: string | null): text is Language => text !== null && Object.hasOwn(LANGUAGES, text);
 
@@ -21,21 +25,59 @@ function preferredLanguage(): Language {
   return navigator.languages.map((l) => l.slice(0, 2)).find(isLanguage) ?? 'en';
 }
 
-async function load(language: Language): Promise<void> {
-  if (i18next.hasResourceBundle(language, 'translation')) return;
-  const { default: files } = await CATALOGUES[language]();
-  for (const texts of Object.values(files)) i18next.addResourceBundle(language, 'translation', texts);
+const loaded = new Set<string>();
+let selected: Language = 'en';
+let needsRest = false;
+
+async function load(language: Language, part: 'start' | 'rest'): Promise<void> {
+  if (loaded.has(language + part)) return;
+  const texts = await orMissingFile(CATALOGUES[language][part]());
+  if (loaded.has(language + part)) return;
+  loaded.add(language + part);
+  i18next.addResourceBundle(language, 'translation', texts.default, true);
+}
+
+async function loadRest(): Promise<void> {
+  needsRest = true;
+  // These differ while a newly selected language is loading.
+  await Promise.all([load(i18next.language as Language, 'rest'), load(selected, 'rest')]);
+}
+
+/**
+ * The build wraps this around every `import()` of a component.
+ *
+ * @public
+ */
+export async function withTexts<Module>(loading: Promise<Module>): Promise<Module> {
+  const [module] = await Promise.all([orMissingFile(loading), loadRest()]);
+  return module;
+}
+
+/** A key that may be in the part that has not been loaded is left blank until that has arrived. */
+function onMissingText(key: string, fallback?: string): string {
+  if (loaded.has(`${i18next.language}rest`) || START_PREFIXES.some((prefix) => key.startsWith(prefix)))
+    return fallback ?? key;
+  loadRest().catch(() => undefined); // The next page reports it.
+  return fallback ?? '';
+}
+
+async function activate(language: Language): Promise<void> {
+  selected = language;
+  await Promise.all([load(language, 'start'), needsRest && load(language, 'rest')]);
+  if (selected !== language) return;
+  await i18next.changeLanguage(language);
+  document.documentElement.lang = language;
 }
 
 export async function setLanguage(language: Language): Promise<void> {
-  await load(language);
-  await i18next.changeLanguage(language);
-  document.documentElement.lang = language;
   try {
     localStorage.setItem(STORAGE_KEY, language);
   } catch {
     // Storage is disabled, so the choice lasts only for this visit.
   }
+  await activate(language).catch(async (error: unknown) => {
+    if (!(await reloadWhenReachable())) throw error;
+  });
 }
 
 export async function startLanguages(): Promise<void> {
@@ -44,6 +86,8 @@ export async function startLanguages(): Promise<void> {
     resources: {},
     interpolation: { escapeValue: false }, // React already escapes.
     nsSeparator: false, // Reasons used as keys may contain a colon.
+    parseMissingKeyHandler: onMissingText,
+    react: { bindI18nStore: 'added' },
   });
   await setLanguage(preferredLanguage());
 }

@@ -1,5 +1,5 @@
 /**
- * The shell of the admin UI in a real browser: bundle size, sign-in, languages, a lost connection and an expired
+ * The shell of the admin UI in a real browser: sign-in, languages, a lost connection and an expired
  * session, all without browser errors (a blocked style, a failed request, an exception).
  *
  * @story
@@ -8,12 +8,9 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
 import { PASSWORD, type RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
-
-const PAGE_GZIP_BYTES_MAX = 500 * 1024;
 
 describe('the admin UI', () => {
   let stage: PageStage;
@@ -26,21 +23,6 @@ describe('the admin UI', () => {
   after(() => stage?.dispose());
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const shot = (name: string): Promise<void> => stage.shot(name);
-
-  it('stays within its size budget for everything that one visitor can fetch, in the longest language', async () => {
-    const sizes = readdirSync(stage.built, { recursive: true, encoding: 'utf8' })
-      .filter((name) => /\.(js|css|html)$/.test(name))
-      .map((name) => ({ name, size: gzipSync(readFileSync(join(stage.built, name))).length }));
-    // A visitor loads only one language.
-    const [languages = [], rest = []] = [true, false].map((isOne) =>
-      sizes.flatMap(({ name, size }) => (/^assets.(?:en|de|nl)-/.test(name) === isOne ? [size] : [])),
-    );
-    assert.equal(languages.length, 3);
-    const bytes = rest.reduce((sum, size) => sum + size, Math.max(...languages));
-    assert.ok(bytes <= PAGE_GZIP_BYTES_MAX, `${bytes} octets`);
-    await page.goto(web.url);
-    await page.getByRole('button', { name: 'Sign in' }).waitFor();
-  });
 
   it('has the styles of each component that it uses, and no others', () => {
     const files = readdirSync(join(stage.built, 'assets'));

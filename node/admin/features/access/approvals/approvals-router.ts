@@ -11,15 +11,16 @@ const ID_CHARS_MAX = 36; // A UUID or a prefix of one.
 const approvableActions = ({ access, caller }: AdminContext) =>
   caller ? access.approvableWith(caller.procedures) : [];
 
+export const viewerOf = (ctx: AdminContext) => ({
+  actor: ctx.caller?.actor ?? '',
+  acts: approvableActions(ctx),
+  seesAll: ctx.caller?.procedures.has('audit.events') ?? false,
+});
+
 export const approvalsRouter = router({
-  list: read({ access: 'approver', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) => {
-    const seesAll = ctx.caller?.procedures.has('audit.events') ?? false;
-    return ctx.services.approvals.list({
-      actor: ctx.caller?.actor ?? '',
-      acts: approvableActions(ctx),
-      seesAll,
-    });
-  }),
+  list: read({ access: 'approver', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.services.approvals.list(viewerOf(ctx)),
+  ),
 
   decide: change({
     access: 'approver',

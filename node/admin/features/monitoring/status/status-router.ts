@@ -2,6 +2,7 @@
 
 import { read, router } from '#node/admin/server/api/trpc.ts';
 import { isClusterAlert } from './cluster-alerts.ts';
+import { menuCounters } from './menu-counters.ts';
 import { allAlerts } from './status-alerts.ts';
 import type { GatewayStatus } from './status-types.ts';
 
@@ -17,6 +18,10 @@ function withoutOwners(status: GatewayStatus): GatewayStatus {
 }
 
 export const statusRouter = router({
+  /** How many items need attention, in the lists that the caller may see. */
+  counters: read({ access: 'signed-in', scope: 'organisation', past: false, discloses: 'nothing' }).query(
+    ({ ctx }) => menuCounters(ctx),
+  ),
   overview: read({ access: 'signed-in', scope: 'gateway', past: false, discloses: 'nothing' }).query(
     async ({ ctx }) => {
       const full = await ctx.services.status.status();

@@ -112,6 +112,7 @@ describe('the running admin API', () => {
       'people',
       'policy',
       'queue',
+      'status',
       'tokens',
     ];
     assert.deepEqual([...new Set(open)].sort(), topics);

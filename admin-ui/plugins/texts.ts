@@ -1,0 +1,96 @@
+/**
+ * Splits each language's catalogue in two, so that the first screen does not wait for the texts of every page.
+ *
+ * - `start` has the texts that are named in the code which `main.tsx` imports statically: sign-in, frame and overview.
+ * - `rest` has all others. Every `import()` of a component is rewritten to wait for it, so a page declares nothing.
+ *
+ * A key that the scan cannot see costs time, not correctness: src/locale/languages.ts then loads the rest.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { Plugin } from 'vite';
+
+const SOURCES = join(import.meta.dirname, '../src');
+const LOCALES = join(import.meta.dirname, '../../locales');
+const MODULE = 'virtual:texts';
+
+type Texts = { readonly [key: string]: string | Texts };
+
+/** The source text of a module and of all our modules that it imports statically. */
+function staticSources(entry: string): string {
+  const files = new Set([entry]);
+  let all = '';
+  for (const file of files) {
+    const source = readFileSync(file, 'utf8');
+    all += source;
+    for (const [, path = ''] of source.matchAll(/^import (?!type )[^;]*?'(\.[^']+\.tsx?)';/gm))
+      files.add(join(dirname(file), path));
+  }
+  return all;
+}
+
+/** The keys that code may use. `prefixes` end in a dot and stand for all keys below them. */
+export function keysNamedIn(source: string): { names: Set<string>; prefixes: string[] } {
+  const found = (pattern: RegExp): string[] => [...source.matchAll(pattern)].map(([, key = '']) => key);
+  const prefixes = [...found(/`(\w[\w.-]*)\.[\w-]*\$\{/g), ...found(/\btopic="([\w.-]+)"/g)];
+  return {
+    names: new Set(found(/['"](\w[\w.-]*)(?=['"])/g)),
+    prefixes: [...new Set(prefixes)].map((prefix) => `${prefix}.`),
+  };
+}
+
+export function splitTexts(
+  texts: Texts,
+  named: ReturnType<typeof keysNamedIn>,
+): { start: Texts; rest: Texts } {
+  const isNamed = (key: string): boolean =>
+    named.prefixes.some((prefix) => key.startsWith(prefix)) ||
+    named.names.has(key.replace(/_[a-z]+$/, '')) || // Without a plural or context suffix.
+    named.names.has(/^(.+\..+)\.[^.]+$/.exec(key)?.[1] ?? ''); // A dialog's topic. Single words are too common for that.
+  const select = (part: Texts, prefix: string, wanted: boolean): Texts =>
+    Object.fromEntries(
+      Object.entries(part).flatMap(([name, value]): [string, string | Texts][] => {
+        if (typeof value === 'string') return isNamed(prefix + name) === wanted ? [[name, value]] : [];
+        const inner = select(value, `${prefix}${name}.`, wanted);
+        return Object.keys(inner).length > 0 ? [[name, inner]] : [];
+      }),
+    );
+  return { start: select(texts, '', true), rest: select(texts, '', false) };
+}
+
+export function textsOnDemand(): Plugin {
+  let named: ReturnType<typeof keysNamedIn>;
+  return {
+    name: 'texts-on-demand',
+    buildStart() {
+      named = keysNamedIn(staticSources(join(SOURCES, 'main.tsx')));
+    },
+    resolveId: { filter: { id: /^virtual:texts/ }, handler: (id) => `\0${id}` },
+    load: {
+      filter: { id: /virtual:texts/ },
+      handler(id) {
+        const [, language, part] = /\/(\w+)-(start|rest)$/.exec(id) ?? [];
+        if (language === undefined)
+          return `export const START_PREFIXES = ${JSON.stringify(named.prefixes)};
+            export const CATALOGUES = { ${['en', 'de', 'nl'].map(loaders)} };`;
+        const folder = join(LOCALES, language, 'admin');
+        const files = readdirSync(folder).map((name) => join(folder, name));
+        for (const file of files) this.addWatchFile(file);
+        const texts = Object.assign({}, ...files.map((file) => JSON.parse(readFileSync(file, 'utf8'))));
+        return `export default ${JSON.stringify(splitTexts(texts, named)[part as 'start' | 'rest'])};`;
+      },
+    },
+    transform: {
+      filter: { id: `${SOURCES}/**`, code: 'import(' },
+      handler(code) {
+        const changed = code.replace(/\bimport\(\s*(["'])\.[^"']+\.tsx\1\s*\)/g, '__withTexts($&)');
+        if (changed === code) return null;
+        const helper = JSON.stringify(join(SOURCES, 'locale/languages.ts'));
+        return { code: `${changed}\nimport { withTexts as __withTexts } from ${helper};`, map: null };
+      },
+    },
+  };
+}
+
+const loaders = (language: string): string =>
+  `${language}: { ${['start', 'rest'].map((part) => `${part}: () => import('${MODULE}/${language}-${part}')`)} }`;

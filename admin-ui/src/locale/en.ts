@@ -1,4 +1,0 @@
-export default import.meta.glob<object>('../../../locales/en/admin/*.json', {
-  eager: true,
-  import: 'default',
-});

@@ -1,4 +1,0 @@
-export default import.meta.glob<object>('../../../locales/nl/admin/*.json', {
-  eager: true,
-  import: 'default',
-});

@@ -1,0 +1,45 @@
+import assert from 'node:assert/strict';
+import { it, type TestContext } from 'node:test';
+import type { Role } from '#domain/admin/operators/role.ts';
+import type { MenuCounters } from '#node/admin/features/monitoring/status/menu-counters.ts';
+import type { AdminServices } from '#node/admin/server/api/context.ts';
+import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
+import { webClient } from '../../../../support/node/admin/server/web-client.ts';
+
+async function countersFor(t: TestContext, role: Role, queue: object): Promise<MenuCounters> {
+  const web = await runningWeb({ realPorts: { queue } as Partial<AdminServices> });
+  t.after(() => web.dispose());
+  Object.assign(web.state.status, { ending: { count: 4, name: 'anna@example.org', endsAtMs: Date.now() } });
+  await web.addOperator(role, [role]);
+  const client = webClient(web.url);
+  await client.signIn(role, PASSWORD);
+  return (await client.query('status.counters')).data as MenuCounters;
+}
+
+const QUEUE = {
+  heldEverywhere: async () => ({ total: 3, silent: [] }),
+  queuedEverywhere: async () => ({ total: 7, silent: ['gateway-2'] }),
+};
+
+it('counts what needs attention, and says if a gateway is missing from a count', async (t) => {
+  assert.deepEqual(await countersFor(t, 'administrator', QUEUE), {
+    quarantined: { count: 3, isPartial: false },
+    queued: { count: 7, isPartial: true },
+    approvals: { count: 1, isPartial: false },
+    expiring: { count: 4, isPartial: false },
+    alerts: { count: 1, isPartial: false },
+  });
+});
+
+it('counts only the lists that the role may see', async (t) => {
+  const known = async (role: Role): Promise<string[]> =>
+    Object.entries(await countersFor(t, role, QUEUE)).flatMap(([name, counter]) => (counter ? [name] : []));
+  assert.deepEqual(await known('network-operator'), ['quarantined', 'queued', 'approvals']);
+  assert.deepEqual(await known('ca-operator'), ['approvals', 'expiring']);
+});
+
+it('reports a count that failed as unknown, and keeps the others', async (t) => {
+  const heldEverywhere = () => Promise.reject(new Error('no disk'));
+  const { quarantined, queued } = await countersFor(t, 'administrator', { ...QUEUE, heldEverywhere });
+  assert.deepEqual([quarantined, queued?.count], [null, 7]);
+});
