@@ -1,10 +1,10 @@
 /**
- * Stores backups in S3-compatible storage, using path-style URLs. Each request is signed (Signature Version 4) with the
+ * Stores backups in S3-compatible storage, with the bucket in the path or, for Amazon, in the host name. Each request is signed (Signature Version 4) with the
  * digest of its body. A backup larger than one part uses a multipart upload, with one part in memory at a time.
  *
  * Only the status and error code of the store's responses are ever reported. Redirects are not followed.
  */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as wait } from 'node:timers/promises';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
@@ -65,11 +65,18 @@ const REQUEST_MS = 10 * 60_000; // Enough for one part at 30 kB/s.
 const ABORT_MS = 10_000; // Short, because it can delay process exit.
 const RESPONSE_BYTES_MAX = 4 * 1024 * 1024; // A list of 1,000 objects is a tenth of this.
 const PAGES_MAX = 1000;
-const RETRIES = 3; // For 5xx and 429 responses.
+const RETRIES = 3; // For 5xx and 429 responses, and for broken connections.
+const UPLOAD_RETRIES = 8; // 25 s in all, since a failure wastes the parts that were already sent.
 const RETRY_MS = 100; // The first delay, which doubles on each retry.
 const RETRY_AFTER_MS_MAX = 2 * 60_000; // A longer Retry-After fails the backup.
 /** A bucket and prefix, limited to characters that need no escaping in a path, a query or XML. */
 const PATH = /^\/([a-z0-9][a-z0-9._-]{1,62})((?:\/[\w.-]+)*)\/?$/;
+/** Amazon's virtual-hosted style: `bucket.s3.eu-central-1.amazonaws.com`. VPC endpoints look alike, but name no bucket. */
+const BUCKET_HOST = /^([a-z0-9.-]+)\.s3[.-](?:dualstack\.)?(?:[a-z]+-[a-z0-9-]+\.)?amazonaws\.com(?:\.cn)?$/;
+/** Network errors after which the same request may succeed. */
+const TRANSIENT = ['ECONNRESET', 'EPIPE', 'ETIMEDOUT', 'EAI_AGAIN', 'ENETUNREACH', 'EHOSTUNREACH'];
+/** Error codes that Amazon asks clients to retry, whatever the status. */
+const RETRY_CODES = ['InternalError', 'SlowDown', 'ServiceUnavailable', 'RequestTimeout'];
 
 const REMEDIES: Readonly<Record<string, string>> = {
   SignatureDoesNotMatch: 'Check the secret key and the region.',
@@ -77,6 +84,8 @@ const REMEDIES: Readonly<Record<string, string>> = {
   AccessDenied: 'The key must be allowed to list, read, write and delete there.',
   NoSuchBucket: 'Create the bucket, or correct its name.',
   RequestTimeTooSkewed: 'Set the clock of this machine.',
+  NoSuchKey:
+    'The backup does not exist, or the bucket is in the host name. It belongs in the path: https://host/bucket/folder.',
 };
 
 export interface S3Access extends S3Connection {
@@ -89,13 +98,17 @@ export interface S3Access extends S3Connection {
 
 export function s3Address(text: string): { bucketUrl: string; prefix: string } {
   const url = URL.parse(text);
-  const [, bucket, prefix = ''] = PATH.exec(url?.pathname ?? '') ?? [];
+  const inHost = BUCKET_HOST.exec(url?.hostname ?? '')?.[1];
+  const [, bucket, prefix = ''] = PATH.exec(`${inHost ? `/${inHost}` : ''}${url?.pathname}`) ?? [];
   if (!url || !/^https?:$/.test(url.protocol) || url.username || url.password || url.search || !bucket) {
     throw new BackupError(
       'Write the address as https://host/bucket or https://host/bucket/folder, with letters, digits, dots and hyphens.',
     );
   }
-  return { bucketUrl: `${url.origin}/${bucket}`, prefix: prefix === '' ? '' : `${prefix.slice(1)}/` };
+  // Amazon's certificate does not cover a host name with a dot in the bucket.
+  const bucketUrl =
+    inHost && !inHost.includes('.') ? url.origin : `${url.origin.replace(`//${inHost}.`, '//')}/${bucket}`;
+  return { bucketUrl, prefix: prefix === '' ? '' : `${prefix.slice(1)}/` };
 }
 
 interface S3Request {
@@ -106,7 +119,13 @@ interface S3Request {
   readonly signal?: AbortSignal;
 }
 
-type S3Client = (request: S3Request) => Promise<IncomingMessage>;
+interface S3Response {
+  readonly message: IncomingMessage;
+  /** The body, except that of a download, which is streamed from `message`. */
+  readonly xml: string;
+}
+
+type S3Client = (request: S3Request) => Promise<S3Response>;
 
 export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
   const { prefix } = s3Address(access.url);
@@ -115,9 +134,9 @@ export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
     put: (name, content) => upload(send, name, partsOf(content)),
     async *get(name) {
       // There is no overall timeout; the connection is closed after five idle minutes.
-      const response = await send({ method: 'GET', name, signal: stop });
+      const { message } = await send({ method: 'GET', name, signal: stop });
       try {
-        yield* response;
+        yield* message;
       } catch (error) {
         throw unreachableError(error);
       }
@@ -127,7 +146,7 @@ export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
       let next = {};
       for (let page = 0; page < PAGES_MAX; page++) {
         const query = { 'list-type': '2', prefix: `${prefix}sealgate-`, ...next };
-        const xml = await textOf(await send({ method: 'GET', query }));
+        const { xml } = await send({ method: 'GET', query });
         if (!xml.includes('<ListBucketResult')) throw notS3();
         for (const entry of xml.split('<Contents>').slice(1))
           files.push({
@@ -139,7 +158,7 @@ export function s3Store(access: S3Access, stop: AbortSignal): BackupStore {
       }
       throw notS3();
     },
-    remove: async (name) => void (await textOf(await send({ method: 'DELETE', name }))),
+    remove: async (name) => void (await send({ method: 'DELETE', name })),
   };
 }
 
@@ -151,30 +170,58 @@ function s3Client(access: S3Access, stop: AbortSignal): S3Client {
     const search = Object.entries(query).map(([key, value]) => `${key}=${encodeURIComponent(value)}`);
     const address = new URL(name === undefined ? bucketUrl : `${bucketUrl}/${prefix}${name}`);
     address.search = search.join('&');
-    const digest = createHash('sha256')
-      .update(body ?? '')
-      .digest('hex');
+    const digests = {
+      'x-amz-content-sha256': hash('sha256', body ?? ''),
+      ...(body && { 'content-md5': hash('md5', body, 'base64') }), // Required by buckets with Object Lock.
+    };
     const signal = requestSignal ?? AbortSignal.any([stop, AbortSignal.timeout(REQUEST_MS)]);
-    for (let retry = 0; ; retry++) {
+    const isDownload = method === 'GET' && name !== undefined;
+    const isInUpload = query.uploadId !== undefined && method !== 'DELETE';
+
+    async function attempt(): Promise<S3Response | Failure> {
       const { url, headers } = await new AwsV4Signer({
         ...{ accessKeyId, secretAccessKey, region, service: 's3' },
-        ...{ method, url: address.href, headers: { 'x-amz-content-sha256': digest } },
+        ...{ method, url: address.href, headers: digests },
       }).sign();
       const request = { url, method, headers: Object.fromEntries(headers), body, signal };
-      const response = await sendToStore(access, request).catch((error) =>
-        Promise.reject(unreachableError(error)),
-      );
-      const { statusCode: status = 0 } = response;
-      if (status >= 200 && status < 300) return response;
-      const xml = await textOf(response);
-      const retryAfterMs = (parseRetryAfter(response.headers['retry-after'], Date.now()) ?? 0) - Date.now();
-      if (retry === RETRIES || (status < 500 && status !== 429) || retryAfterMs > RETRY_AFTER_MS_MAX)
-        throw rejectionError(status, xml);
-      await wait(Math.max(retryAfterMs, RETRY_MS * 2 ** retry), null, { signal }).catch(() =>
-        Promise.reject(rejectionError(status, xml)),
+      const message = await sendToStore(access, request);
+      const { statusCode: status = 0 } = message;
+      const isOk = status >= 200 && status < 300;
+      const xml = isOk && isDownload ? '' : await textOf(message);
+      // The store sends status 200 before it knows whether it can complete an upload.
+      if (isOk && !xml.includes('<Error>')) return { message, xml };
+      const waitMs = (parseRetryAfter(message.headers['retry-after'], Date.now()) ?? 0) - Date.now();
+      const isBusy = status >= 500 || status === 429 || RETRY_CODES.includes(tagIn(xml, 'Code'));
+      return {
+        error: rejectionError(status, xml),
+        isTransient: isBusy && waitMs <= RETRY_AFTER_MS_MAX,
+        waitMs,
+      };
+    }
+
+    for (let retry = 0; ; retry++) {
+      const result = await attempt().catch((error) => networkFailure(error, isInUpload));
+      if ('message' in result) return result;
+      if (!result.isTransient || retry === (isInUpload ? UPLOAD_RETRIES : RETRIES)) throw result.error;
+      await wait(Math.max(result.waitMs, RETRY_MS * 2 ** retry), null, { signal }).catch(() =>
+        Promise.reject(result.error),
       );
     }
   };
+}
+
+interface Failure {
+  readonly error: BackupError;
+  readonly isTransient: boolean;
+  /** The least time to wait before a retry. */
+  readonly waitMs: number;
+}
+
+/** `wasReachable`: a store that refuses connections in the middle of an upload is probably restarting. */
+function networkFailure(error: NodeJS.ErrnoException, wasReachable: boolean): Failure {
+  if (error instanceof BackupError) return { error, isTransient: false, waitMs: 0 };
+  const isTransient = TRANSIENT.includes(error.code ?? '') || (wasReachable && error.code === 'ECONNREFUSED');
+  return { error: unreachableError(error), isTransient, waitMs: 0 };
 }
 
 async function upload(
@@ -183,23 +230,21 @@ async function upload(
   parts: AsyncGenerator<Buffer<ArrayBuffer>, undefined>,
 ): Promise<void> {
   let { value: body = Buffer.alloc(0) } = await parts.next();
-  if (body.length < PART_BYTES) return void (await textOf(await send({ method: 'PUT', name, body })));
-  const created = await textOf(await send({ method: 'POST', name, query: { uploads: '' } }));
+  if (body.length < PART_BYTES) return void (await send({ method: 'PUT', name, body }));
+  const { xml: created } = await send({ method: 'POST', name, query: { uploads: '' } });
   const uploadId = tagIn(created, 'UploadId');
   if (uploadId === '') throw notS3();
   try {
     const listed: string[] = [];
     while (body.length > 0) {
       const partNumber = String(listed.length + 1);
-      const response = await send({ method: 'PUT', name, query: { partNumber, uploadId }, body });
-      await textOf(response);
-      listed.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${response.headers.etag}</ETag></Part>`);
+      const { message } = await send({ method: 'PUT', name, query: { partNumber, uploadId }, body });
+      listed.push(`<Part><PartNumber>${partNumber}</PartNumber><ETag>${message.headers.etag}</ETag></Part>`);
       body = (await parts.next()).value ?? Buffer.alloc(0);
     }
     const all = Buffer.from(`<CompleteMultipartUpload>${listed.join('')}</CompleteMultipartUpload>`);
-    // The store sends status 200 before it knows whether this request will succeed.
-    const xml = await textOf(await send({ method: 'POST', name, query: { uploadId }, body: all }));
-    if (!xml.includes('<CompleteMultipartUploadResult')) throw rejectionError(200, xml);
+    const { xml } = await send({ method: 'POST', name, query: { uploadId }, body: all });
+    if (!xml.includes('<CompleteMultipartUploadResult')) throw notS3();
   } catch (error) {
     const signal = AbortSignal.timeout(ABORT_MS);
     await send({ method: 'DELETE', name, query: { uploadId }, signal }).catch(() => {}); // Report the original error.
@@ -228,16 +273,11 @@ async function* partsOf(content: AsyncIterable<Uint8Array>): AsyncGenerator<Buff
 async function textOf(response: IncomingMessage): Promise<string> {
   const chunks: Uint8Array[] = [];
   let bytes = 0;
-  try {
-    for await (const chunk of response as AsyncIterable<Buffer>) {
-      bytes += chunk.length;
-      if (bytes > RESPONSE_BYTES_MAX) break;
-      chunks.push(chunk);
-    }
-  } catch (error) {
-    throw unreachableError(error);
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > RESPONSE_BYTES_MAX) throw notS3();
+    chunks.push(chunk);
   }
-  if (bytes > RESPONSE_BYTES_MAX) throw notS3();
   return Buffer.concat(chunks).toString('utf8');
 }
 
@@ -250,7 +290,9 @@ function rejectionError(status: number, xml: string): BackupError {
   const code = /^\w{1,60}$/.exec(tagIn(xml, 'Code'))?.[0] ?? '';
   const remedy = Object.hasOwn(REMEDIES, code)
     ? REMEDIES[code]
-    : 'Check the address, the region and the keys.';
+    : status >= 500 || RETRY_CODES.includes(code)
+      ? 'The store has a temporary problem. Try again later.'
+      : 'Check the address, the region and the keys.';
   return new BackupError(`The S3 store refused (${`${status} ${code}`.trim()}). ${remedy}`);
 }
 

@@ -4,13 +4,14 @@
  * @story
  */
 import assert from 'node:assert/strict';
-import { randomBytes } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
@@ -150,6 +151,17 @@ describe('the address of an S3 store', () => {
     assert.ok(second - first >= 900, 'a lower bound, which a slow machine cannot break');
   });
 
+  it('may name the bucket in the host, as Amazon recommends', () => {
+    const read = (text: string) => Object.values(s3Address(text)).join(' ');
+    const amazon = 's3.eu-central-1.amazonaws.com';
+    assert.equal(read(`https://mail.${amazon}/sealgate`), `https://mail.${amazon} sealgate/`);
+    assert.equal(read('https://mail.s3.amazonaws.com'), 'https://mail.s3.amazonaws.com ');
+    assert.equal(read(`https://mail.example.org.${amazon}/a/b`), `https://${amazon}/mail.example.org a/b/`);
+    assert.equal(read(`https://${amazon}/mail/sealgate`), `https://${amazon}/mail sealgate/`);
+    const endpoint = 'https://bucket.vpce-1a2b.s3.us-east-1.vpce.amazonaws.com';
+    assert.equal(read(`${endpoint}/mail`), `${endpoint}/mail `);
+  });
+
   it('has a bucket, and neither a password nor a query', () => {
     const wrong = [
       'https://s3.example',
@@ -159,4 +171,30 @@ describe('the address of an S3 store', () => {
     ];
     for (const text of wrong) assert.throws(() => s3Address(text), /Write the address as/, text);
   });
+});
+
+// A stand-in that answers as Amazon documents for Object Lock and for CompleteMultipartUpload.
+it('an upload carries Content-MD5, and survives a broken connection and a failed completion', async (t) => {
+  const steps: string[] = [];
+  const own = createServer(async (request, response) => {
+    const body = await buffer(request);
+    const { searchParams: query } = new URL(request.url ?? '', 'http://store');
+    const step = query.has('uploads') ? 'create' : (query.get('partNumber') ?? 'complete');
+    const isFirst = !steps.includes(step);
+    steps.push(step);
+    if (step === 'create') return void response.end('<UploadId>u</UploadId>');
+    if (request.headers['content-md5'] !== hash('md5', body, 'base64'))
+      return void response.writeHead(400).end('<Error><Code>InvalidRequest</Code></Error>');
+    if (step === '2' && isFirst) return void request.socket.destroy();
+    const completion = isFirst
+      ? '<Error><Code>InternalError</Code></Error>'
+      : '<CompleteMultipartUploadResult/>';
+    response.end(step === 'complete' ? completion : '');
+  });
+  await once(own.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => own.close());
+  const url = `http://127.0.0.1:${(own.address() as AddressInfo).port}/bucket`;
+  const access = { url, region: 'r', accessKeyId: 'a', secretKey: 's', allowPrivate: ['127.0.0.1/32'] };
+  await s3Store(access, NEVER).put('backup', Readable.from([Buffer.alloc(17 * 1024 * 1024)]));
+  assert.deepEqual(steps, ['create', '1', '2', '2', 'complete', 'complete']);
 });
