@@ -18,6 +18,9 @@ export const logSettings = z.strictObject({
     .default('mail'),
   /** A PEM file with the CAs to trust for the syslog server, instead of the built-in ones. */
   tlsCaFile: filePath.optional(),
+  /** PEM files with the client certificate for a server that asks for one (RFC 5425 §4.2.1). */
+  tlsCertificate: filePath.optional(),
+  tlsKey: filePath.optional(),
 });
 
 export const alertSettings = z.strictObject({

@@ -314,7 +314,7 @@ export const settingsSchema = z.strictObject({
     })
     .prefault({}),
   hsm: hsmSettings.optional(),
-  logs: logSettings.prefault({}),
+  logs: logSettings.refine(bothOrNone, BOTH_OR_NONE).prefault({}),
   alarms: alertSettings.prefault({}),
   /** Files that add ciphers and profiles. `sha256` pins the contents that the administrator has reviewed. */
   extensions: z

@@ -1,7 +1,7 @@
 /**
  * One connection to a syslog server. RFC 5424 messages are sent over UDP (RFC 5426), or with octet counting over TCP
  * (RFC 6587 §3.4.1) and TLS (RFC 5425). Node.js cannot send to the local datagram socket, so that goes through
- * util-linux's `logger`.
+ * util-linux's `logger`, in the traditional format that local sockets expect.
  *
  * Calls reject with system errors. Syslog has no acknowledgements, so "sent" means that the kernel has accepted the
  * data.
@@ -13,11 +13,13 @@ import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { connect, isIP, type Socket } from 'node:net';
 import type { Writable } from 'node:stream';
+import type { TLSSocket } from 'node:tls';
 import { promisify } from 'node:util';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { SyslogAddress } from '#node/platform/config/syslog-address.ts';
 
 const WAIT_MS = 10_000; // A server that accepts nothing for this long is considered down.
+const VERDICT_MS = 1_000; // How long to wait for a server to object.
 const TEXT_BYTES_MAX = 7_600; // With the header, this fits rsyslog's limit of 8,096 bytes.
 const APP = 'sealgate';
 
@@ -72,19 +74,53 @@ export async function openSyslog(address: SyslogAddress, sender: Sender): Promis
     return [Buffer.from(`${bytes.length} `), bytes];
   });
   socket.resume(); // The server sends nothing, but only reading detects that it has closed the connection.
-  await withTimeout(socket, once(socket, way === 'tls' ? 'secureConnect' : 'connect'));
+  try {
+    await withTimeout(socket, once(socket, way === 'tls' ? 'secureConnect' : 'connect'));
+    // In TLS 1.3, a server rejects the client only after the handshake. A session ticket shows that it did not.
+    if (way === 'tls' && (socket as TLSSocket).getProtocol() === 'TLSv1.3') await briefly(socket, 'session');
+  } catch (error) {
+    throw explained(error as Error);
+  }
   socket.setKeepAlive(true, 60_000);
-  return link;
+  return {
+    ...link,
+    send: (messages) => link.send(messages).catch((error) => Promise.reject(explained(error))),
+    // A server closes its side once it has read everything, and resets the connection otherwise.
+    end: () =>
+      Promise.all([link.end(), briefly(socket, 'close')]).then(
+        () => {},
+        (error) => Promise.reject(explained(error)),
+      ),
+  };
+}
+
+/** Waits for an event that not every server causes. Rejects if the socket fails meanwhile. */
+async function briefly(socket: Socket, event: string): Promise<void> {
+  await once(socket, event, { signal: AbortSignal.timeout(VERDICT_MS) }).catch((error: Error) => {
+    if (error.name !== 'AbortError') throw error;
+  });
+}
+
+/** Replaces OpenSSL's description of a TLS alert. */
+function explained(error: NodeJS.ErrnoException): Error {
+  const alert = /^ERR_SSL_.*_ALERT_(\w+)$/
+    .exec(error.code ?? '')?.[1]
+    ?.toLowerCase()
+    .replaceAll('_', ' ');
+  if (alert === undefined) return error;
+  const hint = /certificate|unknown ca|handshake failure/.test(alert)
+    ? '; if it requires a client certificate, set logs.tlsCertificate and logs.tlsKey to one that it trusts'
+    : '';
+  return new Error(`the server rejected the TLS connection (${alert})${hint}`);
 }
 
 async function secureSocket(host: string, port: number, { logs }: Sender): Promise<Socket> {
   const tls = await import('node:tls');
-  const ca = logs.tlsCaFile === undefined ? {} : { ca: await readFile(logs.tlsCaFile) };
+  const files = [logs.tlsCaFile, logs.tlsCertificate, logs.tlsKey];
+  const [ca, cert, key] = await Promise.all(files.map((file) => file && readFile(file)));
   return tls.connect({
-    host,
-    port,
+    ...{ host, port, ca, cert, key },
     minVersion: 'TLSv1.2',
-    ...ca,
     ...(isIP(host) === 0 && { servername: host }),
   });
 }
@@ -139,15 +175,7 @@ async function openUdp(host: string, port: number, sender: Sender): Promise<Sysl
 }
 
 async function openLogger(path: string, sender: Sender): Promise<SyslogLink> {
-  const options = [
-    '--socket-errors=on',
-    '--rfc5424=notq',
-    '--prio-prefix',
-    '--size',
-    '8000',
-    '--msgid',
-    'log',
-  ];
+  const options = ['--socket-errors=on', '--prio-prefix', '--size', '8000'];
   const child = spawn('logger', [...options, '--tag', APP, '--socket', path], {
     stdio: ['pipe', 'ignore', 'pipe'],
   });

@@ -39,14 +39,14 @@ export async function rsyslog() {
     `input(type="imudp" address="127.0.0.1" port="${udp}")`,
     `input(type="imptcp" address="127.0.0.1" port="${tcp}")`,
     `input(type="imtcp" address="127.0.0.1" port="${tls}")`,
-    `input(type="imuxsock" socket="${at('log')}" useSpecialParser="off")`,
+    `input(type="imuxsock" socket="${at('log')}")`,
     'template(name="read" type="string" string="%pri-text% %protocol-version% %app-name% %msgid% %msg%\\n")',
     `action(type="omfile" file="${at('heard')}" template="read")`,
   ];
   writeFileSync(at('conf'), lines.join('\n'));
   let stop = async (): Promise<void> => {};
   const heard = (): Heard[] =>
-    [...(readTextIfExists(at('heard')) ?? '').matchAll(/^(\S+) (\S+) (\S+) (\S+) (.*)\n/gm)].map(
+    [...(readTextIfExists(at('heard')) ?? '').matchAll(/^(\S+) (\S+) (\S+) (\S+) +(.*)\n/gm)].map(
       ([, priority = '', version = '', app = '', id = '', text = '']) => ({
         priority,
         version,

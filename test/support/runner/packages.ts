@@ -57,11 +57,16 @@ const INSTALLED = {
   zip: 'zip',
 } as const;
 
-/** These conflict with Postfix, so they are unpacked into .build, and only their libraries are installed. */
+/** These conflict with Postfix or rsyslog, so they are unpacked into .build, and only their libraries are installed. */
 const UNPACKED = {
   'exim4-daemon-light': {
     program: 'usr/sbin/exim4',
     libraries: ['libdb5.3', 'libidn12', 'libgnutls-dane0', 'libnsl2'],
+    prefersBackport: false,
+  },
+  'syslog-ng-core': {
+    program: 'usr/sbin/syslog-ng',
+    libraries: ['libglib2.0-0', 'libivykis0', 'libjson-c5', 'libnet1', 'libpcre3', 'libwrap0'],
     prefersBackport: false,
   },
   opensmtpd: {

@@ -67,6 +67,7 @@ export const SUITES: readonly Suite[] = [
       'keepalived',
       'mupdf-tools',
       'sq',
+      'syslog-ng-core',
       'tnef',
       'unzip',
       'ytnef-tools',

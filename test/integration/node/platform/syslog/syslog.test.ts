@@ -30,13 +30,14 @@ function senderTo(address: string, logs: object = { tlsCaFile: server.caFile, fa
 }
 
 for (const way of ['udp', 'tcp', 'tls', 'unix'] as const) {
-  it(`is read by rsyslog as RFC 5424, over ${way}`, async (t) => {
+  it(`is read by rsyslog with its default parsers, over ${way}`, async (t) => {
     const sender = senderTo(server.addresses[way]);
     t.after(sender.close);
     const text = `{"msg":"Grüße by ${way}"}`;
     sender.push(line(`${way} long ${'ü'.repeat(9000)}`));
     sender.push(line(text));
-    const expected = { priority: 'local3.warning', version: '1', app: 'sealgate', id: 'log', text };
+    const format = way === 'unix' ? { version: '0', id: '-' } : { version: '1', id: 'log' };
+    const expected = { priority: 'local3.warning', app: 'sealgate', text, ...format };
     assert.deepEqual(await server.message(text), expected);
     assert.match((await server.message(`${way} long`)).text, /long ü{3000,4000}$/);
     assert.deepEqual(sender.states, []);

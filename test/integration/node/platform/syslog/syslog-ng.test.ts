@@ -1,0 +1,86 @@
+/** Sending to a real syslog-ng, which by default requires a client certificate. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { after, before, it } from 'node:test';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { isListening } from '#node/platform/ipc/is-listening.ts';
+import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
+import { freePort } from '../../../../support/free-port.ts';
+import { until } from '../../../../support/gateway/until.ts';
+import { tlsServerFiles } from '../../../../support/tls-server-files.ts';
+
+const WAIT_MS = 60_000;
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-syslog-ng-'));
+const at = (name: string): string => join(folder, name);
+const files = tlsServerFiles(folder);
+const [tcp, tls] = await Promise.all([freePort(), freePort()]);
+let stop = async (): Promise<unknown> => null;
+
+before(async () => {
+  const certificates = `key-file("${files.key}") cert-file("${files.chain}") ca-file("${files.root}")`;
+  writeFileSync(
+    at('conf'),
+    `@version: 3.38
+    log {
+      source { syslog(ip("127.0.0.1") port(${tcp})); syslog(ip("127.0.0.1") port(${tls}) transport("tls") tls(${certificates})); };
+      destination { file("${at('heard')}" template("$FACILITY.$LEVEL $PROGRAM $MSGID $MESSAGE\\n")); };
+    };`,
+  );
+  const root = resolve('.build/syslog-ng-core/usr');
+  const libraries = join(root, 'lib/syslog-ng');
+  const modules = join(libraries, readdirSync(libraries).find((name) => /^\d/.test(name)) ?? '');
+  const state = ['-f', at('conf'), '-R', at('persist'), '-p', at('pid'), '-c', at('control')];
+  const server = spawn(
+    join(root, 'sbin/syslog-ng'),
+    ['-F', '--no-caps', '--module-path', modules, ...state],
+    {
+      env: { LD_LIBRARY_PATH: libraries },
+      stdio: 'ignore',
+    },
+  );
+  const gone = once(server, 'exit');
+  stop = async () => server.kill('SIGKILL') && gone;
+  for (const port of [tcp, tls])
+    await until(
+      () => isListening({ host: '127.0.0.1', port }),
+      WAIT_MS,
+      () => 'syslog-ng does not listen',
+    );
+});
+after(async () => {
+  await stop();
+  rmSync(folder, { recursive: true, force: true });
+});
+
+async function send(address: string, text: string, logs: object): Promise<void> {
+  const link = await openSyslog(syslogAddress(address)!, settingsSchema.parse({ logs }));
+  try {
+    await link.send([{ severity: 2, atMs: Date.now(), kind: 'alarm', text }]);
+    await link.end();
+  } finally {
+    link.destroy();
+  }
+}
+
+const heard = (): string => readTextIfExists(at('heard')) ?? '';
+
+it('is read by a syslog() source over TCP, and over TLS with a client certificate', async () => {
+  await send(`tcp://127.0.0.1:${tcp}`, 'plain', {});
+  const logs = { tlsCaFile: files.root, tlsCertificate: files.chain, tlsKey: files.key };
+  await send(`tls://127.0.0.1:${tls}`, 'secured', logs);
+  for (const text of ['plain', 'secured'])
+    await until(() => heard().includes(`mail.crit sealgate alarm ${text}\n`), WAIT_MS, heard);
+});
+
+it('does not claim to have sent what the server rejected for lack of a client certificate', async () => {
+  await assert.rejects(
+    send(`tls://127.0.0.1:${tls}`, 'anonymous', { tlsCaFile: files.root }),
+    /rejected the TLS connection \(certificate required\).*logs\.tlsCertificate/,
+  );
+});
