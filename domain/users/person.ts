@@ -118,7 +118,7 @@ export type Person =
       readonly link?: DirectoryLink | null;
     } & ProvisionedKeys);
 
-const NAME_CHARACTERS_MAX = 64; // The name goes into certificates (ub-common-name, RFC 5280 appendix A.1).
+export const NAME_CHARACTERS_MAX = 64; // The name goes into certificates (ub-common-name, RFC 5280 appendix A.1).
 
 export const personDecider: Decider<PersonCommand, PersonEvent, Person, PersonRefusal> = {
   zero: { status: 'absent' },

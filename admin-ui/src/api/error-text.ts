@@ -1,9 +1,18 @@
 /** Turns an error into a translated message. */
 import type { TFunction } from 'i18next';
-import { isApiError } from './client.ts';
+import { type ApiError, isApiError } from './client.ts';
 
 /** An error raised by the UI itself. Its message is a translation key, and its cause fills the text's `detail`. */
 export class TextError extends Error {}
+
+type Invalid = NonNullable<NonNullable<ApiError['data']>['invalid']>[number];
+
+/** Why the gateway rejected a field's value. */
+export function invalidText({ message, constraint }: Invalid, t: TFunction): string {
+  if (constraint?.kind === 'name') return t(`error.name.${constraint.allows}`);
+  if ((constraint?.kind !== 'min' && constraint?.kind !== 'max') || constraint.of !== 'string') return message;
+  return t(`error.characters.${constraint.kind}`, { count: constraint.limit });
+}
 
 export function errorText(error: unknown, t: TFunction): string {
   if (error instanceof TextError) return t(error.message, { detail: error.cause ?? '' });
@@ -16,7 +25,7 @@ export function errorText(error: unknown, t: TFunction): string {
       ({ message }) => /^the file is larger than (.+)$/.exec(message)?.[1] ?? [],
     );
     if (limit) return t('error.fileTooLarge', { detail: limit });
-    const fields = data.invalid.map((issue) => `${t(`field.${issue.field}`, issue.field)}: ${issue.message}`);
+    const fields = data.invalid.map((issue) => `${t(`field.${issue.field}`, issue.field)}: ${invalidText(issue, t)}`);
     return t('error.invalid', { fields: fields.join('; ') });
   }
   switch (data.code) {

@@ -1,7 +1,9 @@
 /** Form state: Mantine's `useForm`, with input bindings that the compiler checks against the form's values. */
 import { type UseFormReturnType, useForm as useMantineForm } from '@mantine/form';
+import i18next from 'i18next';
 import type { ChangeEvent } from 'react';
 import { isApiError } from '../api/client.ts';
+import { invalidText } from '../api/error-text.ts';
 
 /** The name of a value, or `parent.child` for one that is nested. */
 type Path<Values> = Values extends unknown
@@ -63,7 +65,7 @@ export function useForm<Values extends object>(initialValues: Values, onEdit?: (
     check,
     showError(error) {
       const invalid = (isApiError(error) && error.data?.invalid) || [];
-      check(Object.fromEntries(invalid.map(({ field: path, message }) => [path, message])));
+      check(Object.fromEntries(invalid.map((issue) => [issue.field, invalidText(issue, i18next.t)])));
     },
     parsed(path, parse) {
       const { value, onChange, ...rest } = field(path);

@@ -24,7 +24,7 @@ export function isRole(text: string): text is Role {
 export const customRoleStream = (name: string): string => `role/${name}`;
 
 /** Safe in URLs, log lines and comma-separated lists. */
-export const CUSTOM_ROLE_NAME = /^[a-z0-9][a-z0-9._-]{0,39}$/;
+const CUSTOM_ROLE_NAME = /^[a-z0-9][a-z0-9._-]{0,39}$/;
 
 export type CustomRoleCommand = Timed<
   | { type: 'DefineRole'; name: string; permissions: readonly string[] }

@@ -218,7 +218,6 @@ function ServerDialog({ isFirst, onClose }: { isFirst: boolean; onClose(): void 
         {...form.parsed('name', (text) => text.toLowerCase())}
         required
         maxLength={40}
-        pattern="[a-z0-9][a-z0-9\-]*"
       />
       {!isFirst && <BodyText>{t('webmail.server.second')}</BodyText>}
     </FormDialog>

@@ -41,5 +41,5 @@ export function describeInvalid(invalid: RejectedValue, given: readonly GivenVal
   const { field, message, constraint } = invalid;
   if (!constraint) return /base64$/i.test(field) ? message : `${field}: ${message}`;
   const { label = field || 'the input', type } = findGiven(invalid, given) ?? {};
-  return `${label} ${requirement(constraint, type)}`;
+  return `${label} ${constraint.kind === 'name' ? message : requirement(constraint, type)}`;
 }

@@ -1,11 +1,14 @@
 /** A validation error as the API reports it: Zod's message, and the constraint as data for clients that phrase it themselves. */
 import { config, type core } from 'zod';
+import { NAME_RULES } from './name-input.ts';
 
 export type Constraint =
   /** `of` is what is limited: a `number`, or the length of a `string` or `array`. */
   | { kind: 'min' | 'max'; limit: number; inclusive: boolean; of: string }
   | { kind: 'type'; expected: string }
   | { kind: 'choice' | 'unknown-keys'; values: string[] }
+  /** The characters that a name may contain besides lower-case letters and digits. */
+  | { kind: 'name'; allows: keyof typeof NAME_RULES }
   | { kind: 'union' };
 
 export interface InvalidField {
@@ -34,6 +37,10 @@ function constraintOf(issue: core.$ZodIssue): Constraint | null {
       return { kind: 'choice', values: issue.values.map(String) };
     case 'unrecognized_keys':
       return { kind: 'unknown-keys', values: issue.keys };
+    case 'invalid_format': {
+      const allows = (['hyphens', 'punctuation'] as const).find((rule) => NAME_RULES[rule] === issue.message);
+      return allows ? { kind: 'name', allows } : null;
+    }
     case 'invalid_union':
       return { kind: 'union' };
     default:

@@ -63,7 +63,11 @@ const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
   ],
   'no-deputy': ['unknown', 'This user has no delegate.'],
   'malformed-address': ['malformed', 'This is not an email address.'],
-  'malformed-name': ['malformed', 'This is not a valid name.'],
+  'malformed-name': ['malformed', 'The name must have at most 64 characters, and no control characters.'],
+  'not-an-organisation-name': [
+    'malformed',
+    'The name must not end with a hyphen, be "first" or "all", or be that of a removed organisation.',
+  ],
   malformed: ['malformed', 'The input cannot be read.'],
   'shared-name': [
     'not-allowed',

@@ -1,5 +1,6 @@
 /** Procedures for API tokens. An operator restricted to one organisation sees and creates only that organisation's tokens. */
 import { z } from 'zod';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { TOKEN_DAYS_MAX } from '#domain/admin/api-tokens/api-token.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
@@ -50,10 +51,7 @@ export const tokensRouter = router({
   })
     .input(
       z.strictObject({
-        name: z
-          .string()
-          .trim()
-          .regex(/^[a-z0-9][a-z0-9._-]{0,39}$/, 'up to 40 lower-case letters, digits, dots, hyphens'),
+        name: nameInput('punctuation'),
         scope: z.array(line(100).min(1)).min(1).max(SCOPES_MAX),
         days: z.number().int().min(1).max(TOKEN_DAYS_MAX).default(DEFAULT_DAYS),
         organisation: organisationName.optional(),

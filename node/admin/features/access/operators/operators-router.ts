@@ -1,5 +1,6 @@
 /** Procedures for managing operators. */
 import { z } from 'zod';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import {
   actorOf,
@@ -14,10 +15,7 @@ import {
 } from '#node/admin/server/api/trpc.ts';
 import { hashPassword, readablePassword } from './password.ts';
 
-const id = z
-  .string()
-  .trim()
-  .regex(/^[a-z0-9][a-z0-9._-]{0,63}$/, 'lower-case letters, digits, dots, hyphens');
+const id = nameInput('punctuation', 64);
 const roles = z.array(z.enum(ROLES)).max(ROLES.length);
 const OWN_ROLES_MAX = 20; // More than the number of permission areas.
 const ownRoles = z.array(line(40)).max(OWN_ROLES_MAX).optional();

@@ -1,5 +1,6 @@
 /** Procedures for the organisations that share this cluster. */
 import { z } from 'zod';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
   change,
   forwardTo,
@@ -17,7 +18,7 @@ export const organisationsRouter = router({
   ),
 
   add: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', tokens: true })
-    .input(z.strictObject({ name: organisationName, reason: optionalReason }))
+    .input(z.strictObject({ name: nameInput('hyphens'), reason: optionalReason }))
     .mutation(forwardTo((services) => services.organisations.add)),
 
   remove: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', tokens: true })

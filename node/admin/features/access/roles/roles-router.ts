@@ -1,10 +1,10 @@
 /** Procedures for custom roles and their permissions. */
 import { z } from 'zod';
-import { CUSTOM_ROLE_NAME } from '#domain/admin/operators/role.ts';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
-const name = z.string().trim().regex(CUSTOM_ROLE_NAME, 'up to 40 lower-case letters, digits, dots, hyphens');
+const name = nameInput('punctuation');
 const permissions = z
   .array(z.enum(PERMISSIONS.map((permission) => permission.name)))
   .min(1)

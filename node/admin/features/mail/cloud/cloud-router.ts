@@ -1,6 +1,7 @@
 /** Procedures for cloud mail servers. */
 
 import { z } from 'zod';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { TOKEN_USES } from '#domain/mail/cloud/cloud-server.ts';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 import { textFileInput } from '#node/admin/server/api/file-input.ts';
@@ -27,7 +28,7 @@ export const cloudRouter = router({
   ),
 
   add: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ name, settings: cloudSettingsSchema, reason: optionalReason }))
+    .input(z.strictObject({ name: nameInput('hyphens'), settings: cloudSettingsSchema, reason: optionalReason }))
     .mutation(forwardTo((services) => services.cloud.add)),
 
   change: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })

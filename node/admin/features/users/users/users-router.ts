@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { RECIPIENT_CHECKS } from '#domain/users/mail-domain.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
+import { NAME_CHARACTERS_MAX } from '#domain/users/person.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
   actorOf,
@@ -18,8 +19,8 @@ import {
 import { USER_STATES } from './user-summaries.ts';
 
 const ADDRESS_CHARS_MAX = 320;
-const address = line(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an address');
-const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, 'a mail domain');
+const address = line(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'must be an email address, such as anna@example.org');
+const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, 'must be a domain name, such as example.org');
 
 export const usersRouter = router({
   list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })
@@ -45,7 +46,7 @@ export const usersRouter = router({
     .query(({ ctx, input }) => ctx.services.people.locate(input)),
 
   enroll: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
-    .input(z.strictObject({ address, name: line(200), reason: optionalReason }))
+    .input(z.strictObject({ address, name: line(NAME_CHARACTERS_MAX), reason: optionalReason }))
     .mutation(forwardTo((services) => services.people.enroll)),
 
   enrollList: change({ access: 'people', scope: 'organisation', discloses: 'nothing', storesResponse: true })

@@ -1,0 +1,36 @@
+/** A rejected name is reported with its field and the cause. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { describeInvalid } from '#node/admin/cli/core/invalid-input.ts';
+import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
+import { invalidField } from '#node/admin/server/api/invalid-field.ts';
+
+function problems(procedure: string, field: string, value: string): string[] {
+  const { input } = ADMIN_PROCEDURES.find(({ name }) => name === procedure) ?? assert.fail(procedure);
+  return (input?.safeParse({ [field]: value }).error?.issues ?? [])
+    .map(invalidField)
+    .filter((invalid) => invalid.field === field)
+    .map((invalid) => describeInvalid({ ...invalid, value }));
+}
+
+it("gives the limit of a user's name", () => {
+  assert.deepEqual(problems('people.enroll', 'name', 'x'.repeat(79)), ['name must have at most 64 characters']);
+  assert.deepEqual(problems('people.enroll', 'name', `Zoë O’Neil ${'x'.repeat(53)}`), []);
+});
+
+for (const [procedure, field, limit] of [
+  ['cloud.add', 'name', 40],
+  ['devices.add', 'name', 40],
+  ['webmail.addServer', 'name', 40],
+  ['organisations.add', 'name', 40],
+  ['roles.set', 'name', 40],
+  ['alarms.test', 'name', 40],
+  ['operators.create', 'id', 64],
+] as const) {
+  it(`${procedure} tells length from characters`, () => {
+    assert.deepEqual(problems(procedure, field, 'a'.repeat(limit)), []);
+    assert.deepEqual(problems(procedure, field, 'a'.repeat(limit + 1)), [`${field} must have at most ${limit} characters`]);
+    assert.deepEqual(problems(procedure, field, ''), [`${field} must have at least 1 character`]);
+    assert.match(problems(procedure, field, 'my "cloud').join(), /^\w+ must contain only lower-case letters, digits.* hyphens/);
+  });
+}
