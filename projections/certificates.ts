@@ -53,6 +53,7 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
     const change = decodeEvent<CertificateEvent>(certificateDecider, event);
     if (change.type === 'CertificateErased') {
       if (row !== null) this.#erased.add(row);
+      this.#authorityCache = null;
       return;
     }
     const after = certificateDecider.evolve(before ?? certificateDecider.zero, change);
@@ -120,6 +121,12 @@ export class CertificatesProjection implements Projection<SavedCertificates> {
   get(sha256: string): KnownCertificate | null {
     const row = this.#rowOf(sha256);
     return row === null ? null : this.#all.at(row);
+  }
+
+  /** Whether a certificate from our own CA is still known but no longer listed. */
+  isErased(sha256: string): boolean {
+    const row = this.#rowOf(sha256);
+    return row !== null && this.#erased.has(row);
   }
 
   /** The certificates for this address, in the order they became known, excluding those that are `isOnlyInDirectory`. */

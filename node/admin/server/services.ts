@@ -231,7 +231,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     signIn: signInService(withoutWaitingSessions(deps), operators),
     settings: settingsEntries,
     serviceAddress: serviceAddressService(deps, settingsEntries),
-    setup: setupService({ ...deps, applier, people: users, policy }),
+    setup: setupService({ ...deps, applier, authority, people: users, policy }),
     operators,
     roles: rolesService(deps),
     tokens: tokensService(deps),

@@ -20,6 +20,7 @@ import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
+import { EXAMPLE_HOSTNAME } from '#node/platform/config/settings.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { authoritySigner, issuerFor, issuerUrls, readAuthority } from './own-authority.ts';
@@ -119,9 +120,23 @@ async function issueCertificate(
   }
   const all = [...issued.certificates.map(({ certificate }) => certificate), ...issued.chain];
   const pem = all.map(({ der }) => new NodeCertificate(der).toString()).join('');
+  const replaced = readIfExists(certificatePath(folder));
   replaceFile(certificatePath(folder), pem, WORLD_READABLE_MODE);
+  const [sample] = replaced && isForExampleHost(replaced) && !isForExampleHost(pem) ? certificatesIn(replaced) : [];
+  if (sample) {
+    // It may have been issued moments before the setup changed the host name, too late to be removed with the sample data.
+    const { sha256 } = readCertificate(sample);
+    const meta = { requestId: `erase|${sha256}`, actor: `node/${node}`, reason: 'the host name was set', atMs: nowMs() };
+    const command = { type: 'EraseCertificate', at: meta.atMs } as const;
+    await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);
+  }
   return true;
 }
+
+const isForExampleHost = (pem: Buffer | string): boolean =>
+  certificatesIn(Buffer.from(pem))
+    .slice(0, 1)
+    .some((der) => new NodeCertificate(der).checkHost(EXAMPLE_HOSTNAME) !== undefined);
 
 // Certificates for our own TLS servers. They always carry this gateway's names, whatever a server requests.
 

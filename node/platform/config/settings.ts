@@ -25,6 +25,8 @@ import {
 } from './setting-schemas.ts';
 import { isRange, parseHost, rangeList } from './written-settings.ts';
 
+export const EXAMPLE_HOSTNAME = 'gateway.example.org';
+
 const RANGE = 'an IP address or a range such as 192.0.2.0/24';
 /** CIDR ranges. A string with several is split into a list. */
 const ranges = z.preprocess(rangeList, z.array(z.string().refine(isRange, RANGE)));
@@ -96,7 +98,7 @@ export const settingsSchema = z.strictObject({
     .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'lower-case letters, digits, hyphens')
     .default('gateway-1'),
   /** The fully qualified name used in EHLO and in Received fields. */
-  hostname: z.string().default('gateway.example.org'),
+  hostname: z.string().default(EXAMPLE_HOSTNAME),
   /** For the admin UI, reports and notices. See `timeZoneOf`. */
   timeZone: z.string().refine(isTimeZone, 'a time zone such as Europe/Berlin').optional(),
   data: filePath.default('data'),

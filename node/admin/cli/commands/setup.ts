@@ -21,6 +21,8 @@ const formatPlan = (plan: Output<'setup.plan'>): string[] =>
     plan.leavesTryOut && 'Demo mode ends: from now on mail really leaves this machine.',
     plan.addedDomains.map((domain) => `The mail domain ${domain} is added.`),
     plan.removedDomains.map((domain) => `The demo mail domain ${domain} is removed.`),
+    plan.removedUsers.map((address) => `The sample user ${address} is removed, with the keys.`),
+    plan.removedPartners.map((address) => `The sample key of ${address} is removed.`),
     plan.authority !== null && `"${plan.authority}" replaces the CA and all its certificates.`,
     plan.book !== null && `The rule set ${plan.book} replaces the published rules.`,
     formatSettingChanges(plan.settings),

@@ -1,6 +1,7 @@
 /** Previews and applies the wizard's answers, optionally leaving demo mode. The API calls demo mode `tryOut`. */
 import { Button, Group, List, Stack, TextInput } from '@mantine/core';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { queryOptions, useMutation, useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -18,27 +19,72 @@ import {
   useSettings,
 } from '../settings/settings-change.tsx';
 import { Findings } from './findings.tsx';
-import { SETUP_KEY, type StepProps } from './use-setup.ts';
+import { type Answers, SETUP_KEY, type SetupState, type StepProps } from './use-setup.ts';
 
 type Plan = Awaited<ReturnType<typeof api.setup.plan.query>>;
 
-function Changes({ plan }: { plan: Plan }) {
+const planQuery = (leaveTryOut: boolean) =>
+  queryOptions({
+    queryKey: [...SETUP_KEY, 'plan', leaveTryOut],
+    queryFn: () => api.setup.plan.query({ leaveTryOut }),
+    staleTime: 0,
+  });
+
+/** One sentence for each setting that changes. The values are those of the answers. */
+function settingsSentences(plan: Plan, answers: Answers, t: TFunction): string[] {
+  const { hostname, listen, mailServer, nextHop, authority } = answers;
+  const changes = (name: string): boolean => plan.settings.some((entry) => entry.name === name);
+  const server = mailServer && 'host' in mailServer ? mailServer : null;
+  return [
+    changes('hostname') && hostname && t('setup.plan.hostname', { hostname }),
+    changes('receive.listeners') && listen && t('setup.plan.listen', listen),
+    changes('receive.listeners') && server && t('setup.plan.peers', { peers: server.peers.join(', ') }),
+    changes('send.routes') && server && t('setup.plan.inbound', { host: server.host, port: server.port }),
+    changes('send.routes') && nextHop?.kind === 'mx' && t('setup.plan.mx'),
+    changes('send.routes') && nextHop?.kind === 'relay' && t('setup.plan.relay', { host: nextHop.host, port: nextHop.port }),
+    changes('web.crl') && authority?.kind === 'own' && t('setup.plan.crl', { url: authority.crlUrl }),
+  ].filter((sentence): sentence is string => Boolean(sentence));
+}
+
+const sentencesOf = (plan: Plan, answers: Answers, t: TFunction): string[] => [
+  ...settingsSentences(plan, answers, t),
+  ...plan.addedDomains.map((domain) => t('setup.plan.added', { domain })),
+  ...(plan.authority === null ? [] : [t('setup.plan.authority', { name: plan.authority })]),
+  ...(plan.book === null ? [] : [t('setup.plan.book', { name: t(`setup.choice.${plan.book}`) })]),
+  ...plan.removedDomains.map((domain) => t('setup.plan.removed', { domain })),
+  ...(['removedUsers', 'removedPartners'] as const)
+    .filter((name) => plan[name].length > 0)
+    .map((name) => t(`setup.plan.${name}`, { addresses: plan[name].join(', ') })),
+];
+
+const isEmpty = ({ settings, addedDomains, authority, book, leavesTryOut }: Plan): boolean =>
+  settings.length + addedDomains.length === 0 && authority === null && book === null && !leavesTryOut;
+
+/** Whether there are answers and the gateway matches them. */
+export function useIsApplied({ answers }: SetupState): boolean {
+  const hasAnswers = Object.values(answers).some(Boolean);
+  const plan = useQuery({ ...planQuery(false), enabled: hasAnswers });
+  return hasAnswers && plan.isSuccess && isEmpty(plan.data);
+}
+
+function Changes({ plan, answers }: { plan: Plan; answers: Answers }) {
   const { t } = useTranslation();
-  const lines = [
-    ...plan.addedDomains.map((domain) => t('setup.plan.added', { domain })),
-    ...plan.removedDomains.map((domain) => t('setup.plan.removed', { domain })),
-    ...(plan.authority === null ? [] : [t('setup.plan.authority', { name: plan.authority })]),
-    ...(plan.book === null ? [] : [t('setup.plan.book', { name: t(`setup.choice.${plan.book}`) })]),
-  ];
   return (
     <>
-      {lines.length + plan.settings.length === 0 && <Notice tone="calm">{t('setup.plan.nothing')}</Notice>}
-      <List size="sm" className="sg-long">
-        {lines.map((line) => (
+      {isEmpty(plan) && <Notice tone="calm">{t('setup.plan.nothing')}</Notice>}
+      <List size="sm" spacing={4} className="sg-long">
+        {sentencesOf(plan, answers, t).map((line) => (
           <List.Item key={line}>{line}</List.Item>
         ))}
       </List>
-      <SettingsDifference entries={plan.settings} />
+      {plan.settings.length > 0 && (
+        <details className="sg-details">
+          <summary>{t('setup.plan.yaml', { count: plan.settings.length })}</summary>
+          <Stack mt="sm">
+            <SettingsDifference entries={plan.settings} />
+          </Stack>
+        </details>
+      )}
       <Findings findings={plan.findings} />
       {plan.leavesTryOut && <Notice tone="warn">{t('setup.plan.leaves')}</Notice>}
     </>
@@ -53,12 +99,7 @@ export function ApplyStep({ state, onNext }: StepProps) {
   const leaveTryOut = mode === 'leave';
   const settings = useSettings().data;
   const isRestarting = settings?.isRestarting === true;
-  const plan = useQuery({
-    queryKey: [...SETUP_KEY, 'plan', leaveTryOut],
-    queryFn: () => api.setup.plan.query({ leaveTryOut }),
-    enabled: !isRestarting,
-    staleTime: 0,
-  });
+  const plan = useQuery({ ...planQuery(leaveTryOut), enabled: !isRestarting });
   const apply = useMutation({
     mutationFn: () => api.setup.carryOut.mutate({ leaveTryOut, reason }),
     onSettled: follow,
@@ -79,7 +120,7 @@ export function ApplyStep({ state, onNext }: StepProps) {
       {state.tryOut && (
         <RadioGroupField label={t('setup.mode.label')} {...form.field('mode')} choices={modes} />
       )}
-      <QueryResult query={plan}>{(data) => <Changes plan={data} />}</QueryResult>
+      <QueryResult query={plan}>{(data) => <Changes plan={data} answers={state.answers} />}</QueryResult>
       <PublicRootsNotice />
       <TextInput
         label={t('reason.label')}

@@ -10,7 +10,7 @@ import { TextLink } from '../../../components/links.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText } from '../../../components/text.tsx';
-import { ApplyStep } from './apply-step.tsx';
+import { ApplyStep, useIsApplied } from './apply-step.tsx';
 import { QuestionStep } from './question-step.tsx';
 import { TestStep } from './test-step.tsx';
 import { QUESTION_NAMES, type SetupState, STEPS, type Step, type StepProps, useSetup } from './use-setup.ts';
@@ -48,8 +48,9 @@ function Steps({ state }: { state: SetupState }) {
   useEffect(() => {
     if (urlStep !== undefined) heading.current?.focus();
   }, [urlStep]);
+  const isApplied = useIsApplied(state);
   const isAnswered = (name: Step): boolean =>
-    QUESTION_NAMES.some((one) => one === name && state.answers[one]);
+    name === 'apply' ? isApplied : QUESTION_NAMES.some((one) => one === name && state.answers[one]);
   return (
     <Stack gap="lg">
       <Notice tone="calm">{t(state.tryOut ? 'setup.isTryOut' : 'setup.isReal')}</Notice>

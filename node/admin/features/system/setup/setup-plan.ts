@@ -32,6 +32,7 @@ import { loadState } from '#node/storage/ledger/execute.ts';
 import { crlListener, loopsIn } from './check-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
 import type { Server } from './probe-server.ts';
+import { samplePartners, sampleUsers } from './sample-data.ts';
 import type { SetupPlan } from './setup-types.ts';
 
 type Row = Readonly<Record<string, unknown>>;
@@ -198,6 +199,8 @@ export async function planSetup(deps: ServiceDeps, answers: Answers, leaveTryOut
   ];
   const plan = {
     ...{ leavesTryOut, settings: change.difference, addedDomains, removedDomains, findings },
+    removedUsers: leavesTryOut && !domains.includes(DEMO_DOMAIN) ? sampleUsers(models) : [],
+    removedPartners: leavesTryOut ? samplePartners(models) : [],
     authority: isNew ? authorityName(own.organization) : null,
     book: (book && answers.rules?.book) ?? null,
   };

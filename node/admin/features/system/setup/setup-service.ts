@@ -28,6 +28,7 @@ import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.t
 import { DEMO_DOMAIN } from '#node/mail/bootstrap/initial-state.ts';
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
 import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
+import type { CertificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { replaceRoot } from '#node/pki/ca/replace-root.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
@@ -36,6 +37,7 @@ import { loadState } from '#node/storage/ledger/execute.ts';
 import { type CheckDeps, checkAnswers } from './check-answers.ts';
 import { createFinding, type Finding } from './findings.ts';
 import { type Server, serverName, submitMessage } from './probe-server.ts';
+import { removeSampleData } from './sample-data.ts';
 import {
   currentAuthority,
   DEFAULT_SETTINGS,
@@ -48,6 +50,7 @@ import type { SentTestMail, SetupPlan, SetupState } from './setup-types.ts';
 
 interface SetupDeps extends ServiceDeps, CheckDeps, GatewaysDeps {
   readonly applier: SettingsApplier;
+  readonly authority: Pick<CertificateAuthority, 'revoke'>;
   readonly people: Pick<UsersService, 'addDomain' | 'removeDomain'>;
   readonly policy: Pick<PolicyService, 'state' | 'saveDraft' | 'publish'>;
 }
@@ -97,6 +100,7 @@ async function applyLogChanges(
   }
   for (const domain of plan.addedDomains) await deps.people.addDomain({ domain }, withNewRequestId(by));
   for (const domain of plan.removedDomains) await deps.people.removeDomain({ domain }, withNewRequestId(by));
+  if (plan.leavesTryOut) await removeSampleData(deps, plan.removedUsers, withNewRequestId(by));
 }
 
 export function setupService(deps: SetupDeps) {

@@ -32,6 +32,10 @@ export interface SetupPlan {
   readonly addedDomains: readonly string[];
   /** The demo domain, if it is removed. */
   readonly removedDomains: readonly string[];
+  /** The sample users who are removed with their keys. */
+  readonly removedUsers: readonly string[];
+  /** The external addresses whose sample keys are removed. */
+  readonly removedPartners: readonly string[];
   /** Name of the CA that replaces the current one. */
   readonly authority: string | null;
   /** The template that replaces the published rules. */

@@ -1,0 +1,65 @@
+/** Leaving demo mode removes what the demo created, and nothing else. test/system/e2e/first-run.test.ts uses a real gateway. */
+import assert from 'node:assert/strict';
+import { after, it } from 'node:test';
+import { generateKey } from 'openpgp';
+import { authoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { removeSampleData, samplePartners, sampleUsers } from '#node/admin/features/system/setup/sample-data.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
+import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
+import { DEMO_PARTNER_PGP, DEMO_USER } from '#node/mail/demo/demo-material.ts';
+import { replaceRoot } from '#node/pki/ca/replace-root.ts';
+import { realParts } from '../../../../../support/node/admin/server/real-parts.ts';
+import { SETTINGS } from '../../../../../support/node/pki/ca/scratch-gateway.ts';
+
+it('removes sample users, keys and CAs, and keeps what an operator added or real mail needs', async () => {
+  const { parts, by, stop } = await realParts();
+  after(stop);
+  const { models } = parts;
+  const [users, certificates] = [usersService(parts), certificatesService(parts)];
+  const system = () => ({ ...by('cli'), actor: 'system' });
+  await parts.authority.ensure(system());
+  await users.addDomain({ domain: 'acme.example' }, by('olga'));
+  const actors = { [DEMO_USER]: system, 'ann@acme.example': system, 'own@example.org': () => by('olga') };
+  for (const [address, actor] of Object.entries(actors)) {
+    await users.enroll({ address, name: '' }, actor());
+    for (const technology of ['smime', 'openpgp'] as const)
+      await certificates.createKeys({ address, technology }, actor());
+  }
+  const importKey = async (actor: ReturnType<typeof by>): Promise<void> => {
+    const { publicKey } = await generateKey({ userIDs: [{ email: DEMO_PARTNER_PGP }] });
+    await certificates.import({ fileName: 'bob.asc', bytes: Buffer.from(publicKey), password: '' }, actor);
+  };
+  await importKey(system());
+  await importKey(by('olga'));
+  const issued = [...models.certificates.all()].map(({ facts }) => facts.sha256);
+  await replaceRoot(parts, { ...SETTINGS, commonName: 'Acme Mail CA' }, issued, by('olga'));
+  await awaitReadModels(parts);
+  const keysOf = (address: string) => [models.ownKeys.ofAddress(address), models.certificates.ofAddress(address)];
+  const kept = () => ['ann@acme.example', 'own@example.org'].map(keysOf);
+  const before = kept();
+  assert.ok(before.flat().every(({ length }) => length > 0));
+  assert.deepEqual([sampleUsers(models), samplePartners(models)], [[DEMO_USER], [DEMO_PARTNER_PGP]]);
+
+  await removeSampleData(parts, sampleUsers(models), by('olga'));
+
+  assert.deepEqual(keysOf(DEMO_USER), [[], []]);
+  assert.equal(models.people.person(DEMO_USER), null);
+  assert.deepEqual(kept(), before);
+  assert.deepEqual(
+    models.partnerKeys.ofAddress(DEMO_PARTNER_PGP).map(({ importedBy }) => importedBy),
+    ['operator/olga'],
+  );
+  const authorities = await authoritiesService({ ...parts, queryGateways: async () => [] }).list();
+  assert.deepEqual(
+    authorities.map(({ name, revoked }) => [name.startsWith('Acme Mail CA'), revoked]),
+    Array(3).fill([true, false]),
+  );
+  const request = { search: '', page: 0, pageRows: 50, technology: null };
+  const { rows } = await certificates.list({ ...request, kind: 'authority' });
+  assert.deepEqual(rows.filter(({ revoked }) => revoked), []);
+
+  const { position } = models;
+  await removeSampleData(parts, sampleUsers(models), by('olga'));
+  assert.equal(models.position, position, 'a second call records nothing');
+});
