@@ -10,7 +10,8 @@ type Invalid = NonNullable<NonNullable<ApiError['data']>['invalid']>[number];
 /** Why the gateway rejected a field's value. */
 export function invalidText({ message, constraint }: Invalid, t: TFunction): string {
   if (constraint?.kind === 'name') return t(`error.name.${constraint.allows}`);
-  if ((constraint?.kind !== 'min' && constraint?.kind !== 'max') || constraint.of !== 'string') return message;
+  if ((constraint?.kind !== 'min' && constraint?.kind !== 'max') || constraint.of !== 'string')
+    return message;
   return t(`error.characters.${constraint.kind}`, { count: constraint.limit });
 }
 
@@ -25,7 +26,9 @@ export function errorText(error: unknown, t: TFunction): string {
       ({ message }) => /^the file is larger than (.+)$/.exec(message)?.[1] ?? [],
     );
     if (limit) return t('error.fileTooLarge', { detail: limit });
-    const fields = data.invalid.map((issue) => `${t(`field.${issue.field}`, issue.field)}: ${invalidText(issue, t)}`);
+    const fields = data.invalid.map(
+      (issue) => `${t(`field.${issue.field}`, issue.field)}: ${invalidText(issue, t)}`,
+    );
     return t('error.invalid', { fields: fields.join('; ') });
   }
   switch (data.code) {

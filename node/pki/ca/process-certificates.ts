@@ -14,13 +14,13 @@ import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.
 import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-responder-certificate.ts';
 import { isHostName, issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { certificatePath, certificatesIn, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
+import { EXAMPLE_HOSTNAME } from '#node/platform/config/settings.ts';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
-import { EXAMPLE_HOSTNAME } from '#node/platform/config/settings.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CaPorts } from './ca-ports.ts';
 import { authoritySigner, issuerFor, issuerUrls, readAuthority } from './own-authority.ts';
@@ -122,11 +122,17 @@ async function issueCertificate(
   const pem = all.map(({ der }) => new NodeCertificate(der).toString()).join('');
   const replaced = readIfExists(certificatePath(folder));
   replaceFile(certificatePath(folder), pem, WORLD_READABLE_MODE);
-  const [sample] = replaced && isForExampleHost(replaced) && !isForExampleHost(pem) ? certificatesIn(replaced) : [];
+  const [sample] =
+    replaced && isForExampleHost(replaced) && !isForExampleHost(pem) ? certificatesIn(replaced) : [];
   if (sample) {
     // It may have been issued moments before the setup changed the host name, too late to be removed with the sample data.
     const { sha256 } = readCertificate(sample);
-    const meta = { requestId: `erase|${sha256}`, actor: `node/${node}`, reason: 'the host name was set', atMs: nowMs() };
+    const meta = {
+      requestId: `erase|${sha256}`,
+      actor: `node/${node}`,
+      reason: 'the host name was set',
+      atMs: nowMs(),
+    };
     const command = { type: 'EraseCertificate', at: meta.atMs } as const;
     await execute(ports.ledger, certificateDecider, certificateStream(sha256), command, meta);
   }

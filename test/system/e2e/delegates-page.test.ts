@@ -13,7 +13,7 @@ after(() => stage?.dispose());
 describe('a delegate on the Users page', () => {
   it('is appointed for a few days with a reason, and removed again', async () => {
     const { page } = stage;
-    await page.goto(`${stage.web.url}/people`);
+    await page.goto(`${stage.web.url}/people/delegates`);
     await page.getByRole('button', { name: 'Add delegate' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Absent user').fill('anna@example.org');
@@ -24,7 +24,7 @@ describe('a delegate on the Users page', () => {
     await stage.accessible('deputy');
     await stage.shot('deputy-dialog');
     await dialog.getByRole('button', { name: 'Add delegate' }).click();
-    await page.getByText('ben@example.org for anna@example.org').waitFor();
+    await page.getByRole('row', { name: /anna@example.org.*ben@example.org.*2030.*2031/ }).waitFor();
     await stage.check('deputies');
     await page.getByRole('button', { name: 'End delegation for anna@example.org' }).click();
     await page.getByRole('dialog').locator('textarea, input').first().fill('back earlier');

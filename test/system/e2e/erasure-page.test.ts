@@ -20,7 +20,7 @@ describe('the admin UI', () => {
 
   it('erases an address only after it is typed, and provides the erasure statement', async () => {
     const bob = 'bob@partner.example';
-    await page.goto(`${stage.web.url}/people`);
+    await page.goto(`${stage.web.url}/people/erasure`);
     await page.getByLabel('Address to erase').fill(bob);
     await page.keyboard.press('Enter');
     await page.getByText('can never again decrypt').waitFor();

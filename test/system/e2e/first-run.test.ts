@@ -10,6 +10,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { adminClient } from '#node/admin/client/admin-client.ts';
+import { DEMO_USER } from '#node/mail/demo/demo-material.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
 import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
 import { builtPage } from '../../support/e2e/built-page.ts';
 import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
@@ -63,6 +66,7 @@ describe('the first run', () => {
   const sees = (text: string | RegExp) => page.getByText(text).first().waitFor();
   const fill = (name: string, text: string | number) =>
     page.getByRole('textbox', { name, exact: true }).fill(String(text));
+  const applyTick = () => page.getByRole('button', { name: /^8\./ }).getByRole('img');
   async function next(title: string): Promise<void> {
     await press('Next');
     await page.getByRole('heading', { name: title }).waitFor();
@@ -137,6 +141,13 @@ describe('the first run', () => {
   });
 
   it('previews the changes, and leaves demo mode only after confirmation', async () => {
+    const admin = adminClient(layoutOf(join(gateway.folder, 'data')));
+    for (const technology of ['smime', 'openpgp']) await admin.change('mailbox.sendSample', { technology });
+    await until(
+      async () => (await admin.query<unknown[]>('mailbox.list')).length >= 2,
+      WAIT_MS,
+      gateway.output,
+    );
     await fill('Your organisation', 'Acme');
     await fill('Country', 'nl');
     await fill('Certificate revocation list (CRL) URL', `http://${HOST}:${ports.list}/crl/internal.crl`);
@@ -148,13 +159,35 @@ describe('the first run', () => {
     assert.equal(await page.getByText('receive.listeners').count(), 0);
     await page.getByRole('radio', { name: 'Yes: deliver real mail' }).check();
     await sees('Mail is delivered for real');
+    await sees(`Outgoing mail is sent through the smart host 127.0.0.1, port ${relay.port}.`);
+    await sees(`sample users are removed, with their keys and PDF passwords: ${DEMO_USER}`);
+    assert.equal(await page.getByText('receive.listeners').isVisible(), false, 'the YAML is folded away');
+    assert.equal(await applyTick().count(), 0);
     await look('setup-apply');
     assert.match(readFileSync(join(gateway.folder, 'sealgate.yaml'), 'utf8'), /tryOut: true/);
     await press('Apply and end demo mode');
     await page.getByRole('heading', { name: 'Connect your mail server' }).waitFor();
     await sees('Demo mode is off');
+    await applyTick().waitFor();
     const root = await fetch(`http://127.0.0.1:${ports.list}/crl/internal.cer`);
     assert.match(new X509Certificate(Buffer.from(await root.arrayBuffer())).subject, /C=NL\nO=Acme\n/);
+  });
+
+  it('has no sample data in any list afterwards', async () => {
+    const admin = adminClient(layoutOf(join(gateway.folder, 'data')));
+    const lists = [
+      'people.search',
+      'externalUsers.list',
+      'certificates.list',
+      'people.domains',
+      'authorities.list',
+    ];
+    let listed = '';
+    const isClean = async (): Promise<boolean> => {
+      listed = JSON.stringify(await Promise.all(lists.map((name) => admin.query(name, {}))));
+      return listed.includes(HOST) && !/example\.org|bob|Example Organisation|"revoked":true/.test(listed);
+    };
+    await until(isClean, 20_000, () => listed);
   });
 
   it('shows the Postfix settings, and reports a message as protected only if it is', async () => {
@@ -180,6 +213,36 @@ describe('the first run', () => {
     const mail = 'From: eve@partner.example\r\nTo: ann@postfix.example\r\nSubject: inward\r\n\r\nHello\r\n';
     await submit(ports.outside, { from: 'eve@partner.example', to: ['ann@postfix.example'], mail });
     await until(() => server.delivered().some((one) => one.includes('inward')), WAIT_MS, gateway.output);
+  });
+
+  it('has a page for the sender, the recipient and the domain of that message', async () => {
+    const setup = page.url();
+    await page.goto(new URL('/people/ceo@postfix.example', setup).href);
+    await page
+      .getByRole('region', { name: 'Keys and certificates' })
+      .getByText(/^Acme Mail CA/)
+      .first()
+      .waitFor();
+    await look('real-user');
+    await page
+      .getByRole('region', { name: 'PDF passwords' })
+      .getByRole('link', { name: 'eve@partner.example' })
+      .click();
+    await page
+      .getByRole('region', { name: 'History' })
+      .getByText(/PDF password/)
+      .first()
+      .waitFor();
+    await page
+      .getByRole('region', { name: 'Recent messages' })
+      .getByText('ceo@postfix.example')
+      .first()
+      .waitFor();
+    await look('real-external-user');
+    await page.goto(new URL('/domains/postfix.example', setup).href);
+    await sees(`127.0.0.1:${server.port}`);
+    await look('real-domain');
+    await page.goto(setup);
   });
 
   it('changes a setting in the admin UI, and reports when it was rolled back', async () => {

@@ -70,7 +70,7 @@ describe('the admin UI', () => {
   it('reports an empty search result, along with the search terms', async () => {
     await page.goto(`${web.url}/people`);
     await page.getByLabel('Search').fill('nobody at all');
-    await page.getByText('“nobody at all”').waitFor();
+    await page.getByText('No matching entries').waitFor();
     await accessible('nothing found');
     await shot('people-nothing');
     await page.getByLabel('Search').fill('anna');

@@ -24,7 +24,7 @@ describe('the lists on the Users page', () => {
   it('are imported from a file after a preview of the changes', async () => {
     const { page } = stage;
     await page.setViewportSize(DESK);
-    await page.goto(`${stage.web.url}/people`);
+    await page.goto(`${stage.web.url}/people/directories`);
     await page.getByRole('button', { name: 'Import for rules' }).click();
     const dialog = page.getByRole('dialog');
     const [chooser] = await Promise.all([
@@ -71,6 +71,7 @@ describe('the lists on the Users page', () => {
 
   it('are shown with the number of seats', async () => {
     const { page } = stage;
+    await page.goto(`${stage.web.url}/people`);
     await page.getByRole('button', { name: 'Edit limit' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Seats').fill('500');
@@ -81,24 +82,19 @@ describe('the lists on the Users page', () => {
 
   it('show what rules see of a user, and which lists contain the user', async () => {
     const { page } = stage;
-    await page.getByLabel('Email address').fill('anna@example.org');
-    await page.keyboard.press('Enter');
-    const known = page.getByRole('list', { name: 'Attributes and groups' });
-    await known.getByText('department: Geschäftsführung').waitFor();
-    await known.getByText('Group: Board').waitFor();
+    await page.getByRole('button', { name: 'anna@example.org', exact: true }).click();
+    const known = page.getByRole('region', { name: 'Groups and attributes' });
+    await known.getByText('Geschäftsführung').waitFor();
+    await known.getByText(/^Board/).waitFor();
     await page.getByText('From list people').waitFor();
-    await page.getByLabel('Email address').fill('nobody@example.org');
-    await page.getByRole('button', { name: 'Look up', exact: true }).click();
+    await page.goto(`${stage.web.url}/people/nobody@example.org`);
     await page.getByText('This address is not in any list or directory').waitFor();
   });
 
   it('can come from a server that is queried once, and to which certificates can be published', async () => {
     const { page, web } = stage;
     const dialog = page.getByRole('dialog');
-    await page.goto(`${web.url}/people`);
-    await page.getByRole('button', { name: 'Generate keys for anna@example.org' }).click();
-    await stage.confirm('Generate keys');
-    assert.equal(web.state.commands.at(-1)?.name, 'createKeys');
+    await page.goto(`${web.url}/people/directories`);
     const ask = async (aim: string): Promise<void> => {
       await page.getByRole('button', { name: 'One-time LDAP sync' }).click();
       await dialog.getByLabel(aim).check();
@@ -140,10 +136,10 @@ describe('directories on the Users page', () => {
   it('show their status and the error that stopped them', async () => {
     const { page } = stage;
     await page.setViewportSize(DESK);
-    await page.goto(`${stage.web.url}/people`);
-    const branch = page.getByRole('region', { name: 'Branch', exact: true });
+    await page.goto(`${stage.web.url}/people/directories`);
+    const branch = page.getByRole('row', { name: /^Branch/ });
     await branch.getByText('Last synchronised').waitFor();
-    const office = page.getByRole('region', { name: 'Head office', exact: true });
+    const office = page.getByRole('row', { name: /^Head office/ });
     await office.getByRole('button', { name: 'Preview first sync' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('Group board: 12 users before, 0 after').waitFor();
@@ -189,7 +185,7 @@ describe('directories on the Users page', () => {
     await dialog.getByRole('button', { name: 'Save' }).click();
     await dialog.getByText('Changes from Factory').waitFor();
     await dialog.getByRole('button', { name: 'Cancel' }).click();
-    const factory = page.getByRole('region', { name: 'Factory', exact: true });
+    const factory = page.getByRole('row', { name: /^Factory/ });
     await factory.getByText('live lookups enabled').waitFor();
     await stage.fitsWidth('directories on a phone');
     await stage.shot('directories-phone');
@@ -243,7 +239,7 @@ describe('directories on the Users page', () => {
 
   it('show that they await confirmation, even if they were unreachable before the change', async () => {
     const { page } = stage;
-    await page.goto(`${stage.web.url}/people`);
+    await page.goto(`${stage.web.url}/people/directories`);
     await page.getByRole('button', { name: 'Edit directory Branch' }).click();
     const dialog = page.getByRole('dialog');
     for (let step = 1; step < 3; step++) await dialog.getByRole('button', { name: 'Next' }).click();
@@ -253,7 +249,7 @@ describe('directories on the Users page', () => {
     await dialog.getByRole('button', { name: 'Save' }).click();
     await dialog.getByText('Changes from Branch').waitFor();
     await dialog.getByRole('button', { name: 'Cancel' }).click();
-    const branch = page.getByRole('region', { name: 'Branch', exact: true });
+    const branch = page.getByRole('row', { name: /^Branch/ });
     await branch.getByText('awaiting first sync').waitFor();
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('a directory that waits');

@@ -17,14 +17,15 @@ const WITHOUT_COMMAND: Exceptions = {
   'the editor of the page turns its fields into YAML': 'policy.sourceOf',
   'the command finds the same answer by itself, also without a running page':
     'queue.explainRoute audit.difference',
+  'it decides which page shows an address': 'people.locate',
   'a command calls a procedure that does this and more':
-    'queue.held queue.release queue.drop queue.actOnDomain cluster.remove directory.about',
+    'people.get certificates.of queue.held queue.release queue.drop queue.actOnDomain cluster.remove directory.about',
 };
 
 const WITHOUT_PAGE: Exceptions = {
   'it reads and writes whole folders of files': 'ediscovery.*',
   'the page calls a procedure that does this and more':
-    'queue.list queue.held queue.release queue.drop queue.actOnDomain cluster.remove directory.about',
+    'people.list queue.list queue.held queue.release queue.drop queue.actOnDomain cluster.remove directory.about',
 };
 
 const WITHOUT_PROCEDURE: Exceptions = {

@@ -17,6 +17,7 @@ import type { Column } from '../../components/list-view.ts';
 import { DataTable } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { Hint, StatusBadge } from '../../components/text.tsx';
+import { fromWallTime } from '../../components/time-zone.ts';
 import { useForm } from '../../components/use-form.ts';
 
 const DELEGATES_KEY = ['deputies'];
@@ -138,10 +139,10 @@ export function DelegatesTable({ address }: { address?: string }) {
 
 const EMPTY = { address: '', deputy: '', from: '', until: '', reason: '', alone: false, withPrivate: false };
 
-/** Midnight in the operator's time zone, `days` after the given date. */
+/** Midnight in the gateway's time zone, `days` after the given date. */
 function dayStart(text: string, days: number): number {
   const [year = 0, month = 1, day = 1] = text.split('-').map(Number);
-  return new Date(year, month - 1, day + days).getTime();
+  return fromWallTime(new Date(Date.UTC(year, month - 1, day + days)).toISOString().slice(0, 10));
 }
 
 /** Appoints a delegate for an absent colleague, from the start of the first day to the end of the last. */

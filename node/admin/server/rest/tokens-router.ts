@@ -1,9 +1,9 @@
 /** Procedures for API tokens. An operator restricted to one organisation sees and creates only that organisation's tokens. */
 import { z } from 'zod';
-import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { TOKEN_DAYS_MAX } from '#domain/admin/api-tokens/api-token.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
   actorOf,
   change,

@@ -41,7 +41,9 @@ function settingsSentences(plan: Plan, answers: Answers, t: TFunction): string[]
     changes('receive.listeners') && server && t('setup.plan.peers', { peers: server.peers.join(', ') }),
     changes('send.routes') && server && t('setup.plan.inbound', { host: server.host, port: server.port }),
     changes('send.routes') && nextHop?.kind === 'mx' && t('setup.plan.mx'),
-    changes('send.routes') && nextHop?.kind === 'relay' && t('setup.plan.relay', { host: nextHop.host, port: nextHop.port }),
+    changes('send.routes') &&
+      nextHop?.kind === 'relay' &&
+      t('setup.plan.relay', { host: nextHop.host, port: nextHop.port }),
     changes('web.crl') && authority?.kind === 'own' && t('setup.plan.crl', { url: authority.crlUrl }),
   ].filter((sentence): sentence is string => Boolean(sentence));
 }

@@ -1,7 +1,7 @@
 /** Procedures for managing operators. */
 import { z } from 'zod';
-import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { ROLES } from '#domain/admin/operators/role.ts';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
   actorOf,
   change,

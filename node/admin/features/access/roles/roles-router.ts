@@ -1,7 +1,7 @@
 /** Procedures for custom roles and their permissions. */
 import { z } from 'zod';
-import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { change, forwardTo, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
 const name = nameInput('punctuation');

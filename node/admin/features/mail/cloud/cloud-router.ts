@@ -1,10 +1,10 @@
 /** Procedures for cloud mail servers. */
 
 import { z } from 'zod';
-import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { TOKEN_USES } from '#domain/mail/cloud/cloud-server.ts';
 import { cloudSettingsSchema } from '#domain/mail/cloud/cloud-settings.ts';
 import { textFileInput } from '#node/admin/server/api/file-input.ts';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { secret } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorOf,
@@ -28,7 +28,9 @@ export const cloudRouter = router({
   ),
 
   add: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ name: nameInput('hyphens'), settings: cloudSettingsSchema, reason: optionalReason }))
+    .input(
+      z.strictObject({ name: nameInput('hyphens'), settings: cloudSettingsSchema, reason: optionalReason }),
+    )
     .mutation(forwardTo((services) => services.cloud.add)),
 
   change: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })

@@ -1,7 +1,7 @@
 /** Procedures for devices and relays. */
 import { z } from 'zod';
-import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { deviceSettingsSchema } from '#domain/mail/devices/device.ts';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
   change,
   forwardTo,
@@ -28,7 +28,13 @@ export const devicesRouter = router({
   ),
 
   add: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ name: nameInput('punctuation'), settings: deviceSettingsSchema, reason: optionalReason }))
+    .input(
+      z.strictObject({
+        name: nameInput('punctuation'),
+        settings: deviceSettingsSchema,
+        reason: optionalReason,
+      }),
+    )
     .mutation(forwardTo((services) => services.devices.add)),
   change: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, settings: deviceSettingsSchema, reason }))

@@ -1,8 +1,8 @@
 /** Procedures for alert channels and the alert history. Active alerts are in `status.overview`. */
 
 import { z } from 'zod';
-import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 
 const SECRET_CHARS_MIN = 24; // Still 100 bits after a `whsec_` prefix.

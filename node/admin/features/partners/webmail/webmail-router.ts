@@ -1,8 +1,8 @@
 /** Procedures for webmail. */
 
 import { z } from 'zod';
-import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
+import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
   actorOf,
@@ -35,7 +35,9 @@ export const webmailRouter = router({
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.webmail.servers()),
   addServer: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ name: nameInput('hyphens'), token: z.string().max(2000), reason: optionalReason }))
+    .input(
+      z.strictObject({ name: nameInput('hyphens'), token: z.string().max(2000), reason: optionalReason }),
+    )
     .mutation(forwardTo((services) => services.webmail.addServer)),
   removeServer: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ name, reason }))

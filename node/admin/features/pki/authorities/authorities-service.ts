@@ -291,7 +291,9 @@ async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
     if (authorityId === null || status !== 'known' || facts.notAfter < nowMs) continue;
     inUse.set(authorityId, (inUse.get(authorityId) ?? 0) + 1);
   }
-  const listed = [...models.authorities.authorities()].filter(({ facts }) => !models.certificates.isErased(facts.sha256));
+  const listed = [...models.authorities.authorities()].filter(
+    ({ facts }) => !models.certificates.isErased(facts.sha256),
+  );
   return listed.map((authority): AuthorityRow => {
     const { authorityId, purpose = 'root', sha256, der, notAfter, crlUrl } = authority.facts;
     const { subject, issuer } = readCertificate(fromBase64Url(der));

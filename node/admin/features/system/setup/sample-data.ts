@@ -35,7 +35,9 @@ function partnerSamples(models: ReadModels) {
     known.origin === 'operator' && known.importedBy === 'system' && !isAssigned(models, id);
   return {
     smime: certificates.withAddress(DEMO_PARTNER).filter((one) => isSample(one, `smime/${one.facts.sha256}`)),
-    openPgp: partnerKeys.ofAddress(DEMO_PARTNER_PGP).filter((one) => isSample(one, `openpgp/${one.fingerprint}`)),
+    openPgp: partnerKeys
+      .ofAddress(DEMO_PARTNER_PGP)
+      .filter((one) => isSample(one, `openpgp/${one.fingerprint}`)),
   };
 }
 
@@ -50,7 +52,13 @@ interface SampleDeps extends ServiceDeps {
 }
 
 const eraseCertificate = (deps: ServiceDeps, sha256: string, by: Actor) =>
-  perform(deps, certificateDecider, certificateStream(sha256), { type: 'EraseCertificate' }, metaForStep(by, sha256));
+  perform(
+    deps,
+    certificateDecider,
+    certificateStream(sha256),
+    { type: 'EraseCertificate' },
+    metaForStep(by, sha256),
+  );
 
 const eraseKey = (deps: ServiceDeps, keyId: string, by: Actor) =>
   perform(deps, keyRecordDecider, keyStream(keyId), { type: 'EraseKey' }, metaForStep(by, keyId));
@@ -71,13 +79,22 @@ async function removeUser(deps: SampleDeps, address: string, by: Actor): Promise
   for (const { facts } of [...models.ownKeys.all()]) {
     if (facts.owner.kind !== 'person' || facts.owner.address !== address || isImported(facts)) continue;
     const isNeeded = kept.some((one) => one.facts.keyId === facts.keyId);
-    if (!isNeeded && !isAssigned(models, `openpgp/${facts.fingerprint}`)) await eraseKey(deps, facts.keyId, by);
+    if (!isNeeded && !isAssigned(models, `openpgp/${facts.fingerprint}`))
+      await eraseKey(deps, facts.keyId, by);
   }
-  for (const { recipient } of [...models.pdf.pairs()].filter(({ sender }) => sender === address.toLowerCase())) {
+  for (const { recipient } of [...models.pdf.pairs()].filter(
+    ({ sender }) => sender === address.toLowerCase(),
+  )) {
     const stream = pdfPairStream(address, recipient);
     await perform(deps, pdfPairDecider, stream, { type: 'ErasePdfPasswords' }, metaForStep(by, stream));
   }
-  await perform(deps, personDecider, personStream(address), { type: 'RemovePerson' }, metaForStep(by, address));
+  await perform(
+    deps,
+    personDecider,
+    personStream(address),
+    { type: 'RemovePerson' },
+    metaForStep(by, address),
+  );
 }
 
 /**

@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import { RECIPIENT_CHECKS } from '#domain/users/mail-domain.ts';
-import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { NAME_CHARACTERS_MAX } from '#domain/users/person.ts';
+import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
   actorOf,
@@ -19,7 +19,10 @@ import {
 import { USER_STATES } from './user-summaries.ts';
 
 const ADDRESS_CHARS_MAX = 320;
-const address = line(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'must be an email address, such as anna@example.org');
+const address = line(ADDRESS_CHARS_MAX).regex(
+  /^[^\s@<>"]+@[^\s@<>"]+$/,
+  'must be an email address, such as anna@example.org',
+);
 const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, 'must be a domain name, such as example.org');
 
 export const usersRouter = router({

@@ -14,7 +14,9 @@ function problems(procedure: string, field: string, value: string): string[] {
 }
 
 it("gives the limit of a user's name", () => {
-  assert.deepEqual(problems('people.enroll', 'name', 'x'.repeat(79)), ['name must have at most 64 characters']);
+  assert.deepEqual(problems('people.enroll', 'name', 'x'.repeat(79)), [
+    'name must have at most 64 characters',
+  ]);
   assert.deepEqual(problems('people.enroll', 'name', `Zoë O’Neil ${'x'.repeat(53)}`), []);
 });
 
@@ -29,8 +31,13 @@ for (const [procedure, field, limit] of [
 ] as const) {
   it(`${procedure} tells length from characters`, () => {
     assert.deepEqual(problems(procedure, field, 'a'.repeat(limit)), []);
-    assert.deepEqual(problems(procedure, field, 'a'.repeat(limit + 1)), [`${field} must have at most ${limit} characters`]);
+    assert.deepEqual(problems(procedure, field, 'a'.repeat(limit + 1)), [
+      `${field} must have at most ${limit} characters`,
+    ]);
     assert.deepEqual(problems(procedure, field, ''), [`${field} must have at least 1 character`]);
-    assert.match(problems(procedure, field, 'my "cloud').join(), /^\w+ must contain only lower-case letters, digits.* hyphens/);
+    assert.match(
+      problems(procedure, field, 'my "cloud').join(),
+      /^\w+ must contain only lower-case letters, digits.* hyphens/,
+    );
   });
 }

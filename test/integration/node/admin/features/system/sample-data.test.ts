@@ -4,7 +4,11 @@ import { after, it } from 'node:test';
 import { generateKey } from 'openpgp';
 import { authoritiesService } from '#node/admin/features/pki/authorities/authorities-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { removeSampleData, samplePartners, sampleUsers } from '#node/admin/features/system/setup/sample-data.ts';
+import {
+  removeSampleData,
+  samplePartners,
+  sampleUsers,
+} from '#node/admin/features/system/setup/sample-data.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
 import { DEMO_PARTNER_PGP, DEMO_USER } from '#node/mail/demo/demo-material.ts';
@@ -35,7 +39,10 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   const issued = [...models.certificates.all()].map(({ facts }) => facts.sha256);
   await replaceRoot(parts, { ...SETTINGS, commonName: 'Acme Mail CA' }, issued, by('olga'));
   await awaitReadModels(parts);
-  const keysOf = (address: string) => [models.ownKeys.ofAddress(address), models.certificates.ofAddress(address)];
+  const keysOf = (address: string) => [
+    models.ownKeys.ofAddress(address),
+    models.certificates.ofAddress(address),
+  ];
   const kept = () => ['ann@acme.example', 'own@example.org'].map(keysOf);
   const before = kept();
   assert.ok(before.flat().every(({ length }) => length > 0));
@@ -57,7 +64,10 @@ it('removes sample users, keys and CAs, and keeps what an operator added or real
   );
   const request = { search: '', page: 0, pageRows: 50, technology: null };
   const { rows } = await certificates.list({ ...request, kind: 'authority' });
-  assert.deepEqual(rows.filter(({ revoked }) => revoked), []);
+  assert.deepEqual(
+    rows.filter(({ revoked }) => revoked),
+    [],
+  );
 
   const { position } = models;
   await removeSampleData(parts, sampleUsers(models), by('olga'));

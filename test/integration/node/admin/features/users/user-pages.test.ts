@@ -1,0 +1,113 @@
+/** What the pages for users, external users and domains read, from real services. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { generateKey } from 'openpgp';
+import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { scopeOf } from '#node/admin/features/access/organisations/scope.ts';
+import { scopedUsers } from '#node/admin/features/access/organisations/scoped-users.ts';
+import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
+import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
+import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
+import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
+import {
+  EXTERNAL_SOURCES,
+  externalUsersService,
+} from '#node/admin/features/users/users/external-users-service.ts';
+import { type UserSearch, usersService } from '#node/admin/features/users/users/users-service.ts';
+import { type RealParts, realParts } from '../../../../../support/node/admin/server/real-parts.ts';
+
+const ALL = { search: '', page: 0, pageRows: 50, state: null };
+let real: RealParts;
+
+async function importStaff(csv: string): Promise<void> {
+  const file = { bytes: Buffer.from(csv), list: '', isPartial: false, encoding: null, columns: [] };
+  await directoryService(real.parts as never).import({ ...file, confirmed: true }, real.by('cli'));
+}
+
+const staff = (department: string): string => `mail;proxyAddresses;department;groups
+anna@example.org;smtp:a.muster@example.org;Radiology;Doctors
+zoe@example.org;;${department};Nurses
+tom@town.example;;Archive;
+guest@elsewhere.example;;Radiology;
+`;
+
+before(async () => {
+  real = await realParts();
+  const { parts, by } = real;
+  const [users, certificates] = [usersService(parts), certificatesService(parts)];
+  await organisationsService(parts).add({ name: 'town' }, by('cli'));
+  await users.addDomain({ domain: 'town.example', organisation: 'town' }, by('cli'));
+  for (const address of ['a.muster@example.org', 'anna@example.org', 'joanna@example.org'])
+    await users.enroll({ address, name: '' }, by('cli'));
+  for (const address of ['anna@example.org', 'joanna@example.org'])
+    await certificates.createKeys({ address, technology: 'openpgp' }, by('cli'));
+  await domainKeysService(parts).renew({ domain: 'example.org', technology: 'openpgp' }, by('cli'));
+  const { publicKey } = await generateKey({ userIDs: [{ email: 'lea@liberty.example' }] });
+  await certificates.import({ fileName: 'lea.asc', bytes: Buffer.from(publicKey), password: '' }, by('cli'));
+  await importStaff(staff('Admissions'));
+});
+after(() => real?.stop());
+
+describe('the table of users', () => {
+  const addresses = async (request: Partial<UserSearch>, users = usersService(real.parts).search) =>
+    (await users({ ...ALL, ...request })).rows.map(({ address }) => address);
+
+  it('has one row for each person in our domains, and none for aliases or domain keys', async () => {
+    const { rows } = await usersService(real.parts).search(ALL);
+    assert.deepEqual(
+      rows.map(({ address, state, department, keys }) => [address, state, department, keys]),
+      [
+        ['anna@example.org', 'active', 'Radiology', ['openpgp']],
+        ['joanna@example.org', 'active', null, ['openpgp']],
+        ['tom@town.example', 'on-demand', 'Archive', []],
+        ['zoe@example.org', 'on-demand', 'Admissions', []],
+      ],
+    );
+    assert.deepEqual(rows[0]?.aliases, ['a.muster@example.org']);
+    await importStaff(staff('Anaesthesia'));
+    assert.deepEqual(await addresses({ search: 'anaes' }), ['zoe@example.org'], 'after a new import');
+  });
+
+  it('is searched and sorted across pages', async () => {
+    for (const search of ['radio', 'doctors', 'a.muster'])
+      assert.deepEqual(await addresses({ search }), ['anna@example.org'], search);
+    assert.deepEqual(await addresses({ order: 'department', pageRows: 1 }), ['zoe@example.org']);
+    assert.deepEqual(await addresses({ state: 'active' }), ['anna@example.org', 'joanna@example.org']);
+  });
+
+  it("shows an organisation's operators only their own users and domains", async () => {
+    const town = scopedUsers(usersService(real.parts), scopeOf(real.parts.models, 'town'));
+    assert.deepEqual(await addresses({}, town.search), ['tom@town.example']);
+    await assert.rejects(town.get({ address: 'anna@example.org' }), { code: 'unknown' });
+    assert.equal((await town.locate({ name: 'anna@example.org' }))?.isOurs, false);
+    assert.equal((await town.locate({ name: 'Town.example' }))?.isOurs, true);
+    assert.equal(await town.locate({ name: 'not a name' }), null);
+  });
+});
+
+it('lists external users only from the sources that the caller may read', async () => {
+  const { list } = externalUsersService(real.parts);
+  assert.deepEqual((await list({ ...ALL, having: null, sources: EXTERNAL_SOURCES })).rows, [
+    { address: 'lea@liberty.example', smime: 0, openpgp: 1, pdf: 0, webmail: null },
+  ]);
+  assert.equal((await list({ ...ALL, having: null, sources: ['pdf', 'webmail'] })).total, 0);
+  assert.equal((await list({ ...ALL, having: 'smime', sources: EXTERNAL_SOURCES })).total, 0);
+});
+
+it('finds the keys of exactly one address or domain, including assigned ones', async () => {
+  const certificates = certificatesService(real.parts);
+  const of = async (owner: string) => (await certificates.of({ owner })).flatMap((row) => row.addresses);
+  assert.deepEqual(await of('Anna@example.org'), ['anna@example.org']);
+  assert.equal((await certificates.of({ owner: 'example.org' })).length, 1);
+  assert.deepEqual(await of('max@liberty.example'), []);
+  const [key] = await certificates.of({ owner: 'lea@liberty.example' });
+  await certificates.assign({ id: key?.id ?? '', to: 'liberty.example' }, real.by('cli'));
+  for (const owner of ['max@liberty.example', 'liberty.example'])
+    assert.deepEqual(await of(owner), ['lea@liberty.example'], owner);
+});
+
+it('has the history of a domain', async () => {
+  const { history } = auditService(real.parts.ledger, real.parts.models);
+  const kinds = (await history({ of: 'domain', id: 'Town.example' })).map(({ kind }) => kind);
+  assert.deepEqual(kinds, ['MailDomainAdded', 'OrganisationChosen']);
+});

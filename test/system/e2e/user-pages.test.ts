@@ -1,0 +1,95 @@
+/**
+ * The tables and pages of users, external users and domains.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, it } from 'node:test';
+import { type PageStage, pageStage } from './page-stage.ts';
+
+let stage: PageStage;
+before(async () => {
+  stage = await pageStage();
+  await stage.signIn();
+});
+after(() => stage?.dispose());
+
+const open = (path: string) => stage.page.goto(`${stage.web.url}${path}`);
+const press = (name: string) => stage.page.getByRole('button', { name, exact: true }).click();
+const section = (name: string) => stage.page.getByRole('region', { name, exact: true });
+
+it('opens a user from the table, with keys, passwords, groups, messages and history', async () => {
+  const { page } = stage;
+  await open('/people');
+  await page.getByRole('row', { name: /anna@example.org.*Anna Muster.*HR.*Staff.*active/ }).waitFor();
+  await stage.check('users');
+  await press('anna@example.org');
+  await section('Keys and certificates').getByText('Sealgate CA of gateway-1').waitFor();
+  await section('PDF passwords').getByRole('link', { name: 'petra@partner.example' }).waitFor();
+  for (const name of ['Groups and attributes', 'Delegates', 'Recent messages', 'History'])
+    await section(name).waitFor();
+  await stage.check('user');
+  await press('Generate keys');
+  await stage.confirm('Generate keys');
+  assert.equal(stage.web.state.commands.at(-1)?.name, 'createKeys');
+});
+
+it('leads from any address to the right page, also if it is unknown or malformed', async () => {
+  const { page } = stage;
+  await open('/people/petra@partner.example');
+  await section('Webmail account').getByText('awaiting first sign-in').waitFor();
+  assert.match(page.url(), /\/external-users\/petra@partner.example$/);
+  await stage.check('external-user');
+  await open('/external-users/nobody@partner.example');
+  await page.getByText('No key or certificate is stored for this address').waitFor();
+  await page.getByRole('link', { name: 'partner.example', exact: true }).click();
+  await section('Delivery').getByText('the mail servers of partner.example (MX)').waitFor();
+  await stage.check('partner-domain');
+  await open('/people/anna');
+  await page.getByText('This is not an email address').waitFor();
+});
+
+it('edits a domain in fields with visible labels', async () => {
+  const { page } = stage;
+  await open('/domains');
+  await page.getByRole('row', { name: /example.org/ }).waitFor();
+  await stage.check('domains');
+  await press('example.org');
+  await section('DKIM').waitFor();
+  await stage.check('domain');
+  await press('Edit settings');
+  for (const label of ['Recipient validation', 'Key publishing', 'Notification language'])
+    await page.getByRole('dialog').locator('label', { hasText: label }).waitFor();
+  const { commands } = stage.web.state;
+  const count = commands.length;
+  await page.getByLabel('Notification language').selectOption('de');
+  await press('Save');
+  await page.getByText('Settings for example.org saved').waitFor();
+  assert.equal(commands.length, count + 1, 'only the changed setting is sent');
+  assert.deepEqual(stage.complaints, []);
+});
+
+it('says at the field why a name is rejected', async () => {
+  const { page } = stage;
+  await open('/people');
+  await press('Add user');
+  const dialog = page.getByRole('dialog');
+  await dialog.getByLabel('Email address').fill('long@example.org');
+  await dialog.getByLabel('Name').fill('x'.repeat(79));
+  await dialog.getByRole('button', { name: 'Add user' }).click();
+  await dialog.getByText('Enter at most 64 characters.', { exact: true }).waitFor();
+});
+
+it('names the users that a bulk removal could not remove', async () => {
+  const { page } = stage;
+  const { people } = stage.web.state;
+  people.set('gone@example.org', { name: 'Gone', enrolled: true });
+  await open('/people');
+  await page.getByLabel('Select all rows on this page').check();
+  people.delete('gone@example.org');
+  await press('Remove');
+  await page.getByRole('dialog').getByLabel('Reason').fill('left');
+  await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
+  await page.getByText('Could not remove 1/2: gone@example.org').waitFor();
+  assert.equal(people.get('anna@example.org')?.enrolled, false);
+});
