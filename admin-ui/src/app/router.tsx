@@ -96,7 +96,7 @@ const systemSetup = createRoute({
 const log = createRoute({
   getParentRoute: () => root,
   path: '/log',
-  validateSearch: scalarParams('search', 'actor', 'kind', 'from', 'to'),
+  validateSearch: scalarParams('show', 'search', 'actor', 'kind', 'from', 'to'),
   component: lazy(() => import('../pages/audit-log/audit-log-page.tsx'), 'AuditLogPage'),
 });
 const logDifference = createRoute({

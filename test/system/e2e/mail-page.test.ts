@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { HELD_ID, journals } from '../../support/node/admin/server/trace-fixture.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
 
@@ -73,7 +74,7 @@ describe('the page of a queued message', () => {
     const ids = { traceId: spoolId, queueId: first?.copies[0]?.queueId, recipients, nextHop: '', tls: null };
     const atMs = decided?.atMs ?? 0;
     tell(stage, 'receive', { ...journals.receive[0], spoolId, recipients, tls: null });
-    tell(stage, 'protect', { ...decided, spoolId, recipients: [first] });
+    tell(stage, 'protect', { ...decided, spoolId, verdict: NO_PROTECTION, recipients: [first] });
     tell(stage, 'send', { ...ids, atMs: atMs + 1, event: 'deferred', reply: '451 4.7.1 Greylisted' });
     tell(stage, 'send', { ...ids, atMs: atMs + 2, event: 'held', reply: '', by: 'operator/olga' });
     await page.goto(`${web.url}/mails/${spoolId}`);

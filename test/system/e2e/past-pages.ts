@@ -92,23 +92,67 @@ export function pastPages(staged: () => PastStage): void {
 
   it('shows the history of a rule, and what has changed since one of its events', async () => {
     await go('History of Board');
-    await page.getByRole('button', { name: /Changed, now rule 1.*no more mail/s }).waitFor();
-    await page.getByRole('button', { name: /Added as rule 1/ }).click();
+    await page.getByRole('row', { name: /Changed, now rule 1.*no more mail/s }).waitFor();
+    await page.getByRole('cell', { name: /Added as rule 1/ }).click();
     await page.getByRole('link', { name: 'Changes since then' }).waitFor();
     await look('past-history');
     await go('Changes since then');
     await page.getByLabel('Area').selectOption('Rule');
-    await page.getByText('Rules published · cli · no more mail').waitFor();
+    await page
+      .getByRole('row', { name: /Command line.*Rule: .*Board.*Rules published.*no more mail/ })
+      .getByRole('button')
+      .click();
     await page.locator('[data-kind=added]', { hasText: 'do: delete' }).waitFor();
     await look('past-difference');
+    await page.keyboard.press('Escape');
+  });
+
+  it('compares a preset period, without automatic changes, raw records or long IDs at first', async () => {
+    await page.getByRole('button', { name: 'Yesterday' }).click();
+    await page.getByRole('button', { name: 'Yesterday', pressed: true }).waitFor();
+    const { searchParams } = new URL(page.url());
+    const hours =
+      (Date.parse(searchParams.get('to') ?? '') - Date.parse(searchParams.get('from') ?? '')) / 3_600_000;
+    assert.ok(hours >= 23 && hours <= 25, String(hours));
+    await page.getByRole('button', { name: 'Last 7 days' }).click();
+    const automatic = page.getByLabel(/Show automatic changes/);
+    await automatic.waitFor();
+    assert.doesNotMatch(await page.getByRole('table').innerText(), /[0-9a-f]{32}|\[\]/i);
+    await look('past-period');
+    const total = async () =>
+      Number.parseInt(await page.locator('.sg-table-bar [aria-live]').first().innerText(), 10);
+    const manual = await total();
+    await automatic.check();
+    assert.ok((await total()) > manual);
+  });
+
+  it('opens on changes by people, with sign-ins and system events one click away', async () => {
+    await go('Events');
+    const table = page.getByRole('table');
+    await table.getByRole('cell', { name: 'Command line' }).first().waitFor();
+    assert.doesNotMatch(
+      await table.innerText(),
+      /signed in|Session still|\tGateway |automatic|[0-9a-f]{32}/i,
+    );
+    await look('past-events');
+    await page.getByText('Sign-ins', { exact: true }).click();
+    await table.getByRole('cell', { name: 'Operator signed in' }).first().waitFor();
+    await page.getByRole('radiogroup', { name: 'Events to show' }).getByText('System').click();
+    await table
+      .getByRole('row', { name: /Key generated/ })
+      .first()
+      .getByRole('button')
+      .click();
+    await page.getByRole('dialog').getByText('KeyGenerated').waitFor();
+    await look('past-event');
+    await page.goto(`${stage.gateway.webUrl}/log`);
   });
 
   it('finds events by their displayed names, keeps the search in the URL, and downloads them', async () => {
-    await go('Events');
-    await page.getByLabel('Search').fill('rules publ');
+    await page.getByRole('main').getByLabel('Search').fill('rules publ');
     await page.waitForURL(/search=rules/);
     await page.reload();
-    await page.getByRole('button', { name: /Rules published.*winter/s }).waitFor();
+    await page.getByRole('row', { name: /Rules published.*winter/s }).waitFor();
     const [download] = await Promise.all([page.waitForEvent('download'), page.getByTitle('as CSV').click()]);
     const [, ...lines] = (await savedOctets(download)).toString().trim().split('\r\n');
     assert.ok(

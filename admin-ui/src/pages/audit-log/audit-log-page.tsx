@@ -1,103 +1,156 @@
 /** The audit log: a read-only view of who changed what, when and why. */
 
-import { Group, NativeSelect, SimpleGrid, TextInput } from '@mantine/core';
+import { Box, SegmentedControl, TextInput } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconBook2 } from '@tabler/icons-react';
-import { useInfiniteQuery } from '@tanstack/react-query';
+import { keepPreviousData, useInfiniteQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
-import { useEffect } from 'react';
+import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import type { AuditRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { ExportButton } from '../../components/export-button.tsx';
-import { SearchField } from '../../components/fields.tsx';
 import { ReasonButton } from '../../components/form-dialog.tsx';
-import { Card, EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
+import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
 import { fetchByCursor } from '../../components/list-view.ts';
-import { MoreButton } from '../../components/lists.tsx';
+import { MoreButton, TableFilter, TableSearch } from '../../components/lists.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { LoadingSkeleton } from '../../components/query-result.tsx';
+import { Table } from '../../components/table.tsx';
 import { Hint } from '../../components/text.tsx';
+import { fromWallTime } from '../../components/time-zone.ts';
 import { type Form, useForm } from '../../components/use-form.ts';
-import { EventItem, eventColumns } from './event-row.tsx';
+import { EventPanel, eventColumns } from './event-table.tsx';
 
 const DEBOUNCE_MS = 250;
 const PAGE_ROWS = 50;
+const PAGE_REQUESTS_MAX = 10; // Each request scans only a part of a long log.
 const RESPONSE_ROWS_MAX = 200; // The server's maximum page size.
 const EXPORT_RESPONSES_MAX = 100; // Limits the wait to a few seconds.
 const KINDS_MAX = 60; // As many as fit in a request URL. Only a search for one or two letters matches more.
+const VIEWS = ['changes', 'sign-ins', 'system', 'all'] as const;
 const route = getRouteApi('/log');
 
-type Filters = Record<'search' | 'actor' | 'kind' | 'from' | 'to', string>;
+type Filters = Record<'show' | 'search' | 'actor' | 'kind' | 'from' | 'to', string>;
 type EventNames = readonly (readonly [kind: string, name: string])[];
+type Criteria = ReturnType<typeof buildQuery>;
 
-function dayAsMs(day: string, time: string): number | null {
-  const atMs = new Date(`${day}T${time}`).getTime();
-  return atMs >= 0 ? atMs : null;
-}
+/** Unless a view was chosen, a search covers all events, so that it does not silently miss one. */
+const viewOf = ({ show, search, actor, kind }: Filters): (typeof VIEWS)[number] =>
+  VIEWS.find((view) => view === show) ?? (`${search}${actor}${kind}`.trim() === '' ? 'changes' : 'all');
+
+const timeOrNull = (atMs: number): number | null => (atMs >= 0 ? atMs : null);
 
 /** The server knows events only by kind, so the UI adds the kinds whose translated names match the search. */
-function buildQuery({ search, actor, kind, from, to }: Filters, names: EventNames) {
+function buildQuery(filters: Filters, names: EventNames) {
+  const { search, actor, kind, from, to } = filters;
   const needle = search.trim().toLowerCase();
   const matches = needle === '' ? [] : names.filter(([, name]) => name.toLowerCase().includes(needle));
-  const orKinds = matches.slice(0, KINDS_MAX).map(([one]) => one);
-  return { search, orKinds, actor, kind, fromMs: dayAsMs(from, '00:00'), toMs: dayAsMs(to, '23:59:59.999') };
+  const view = viewOf(filters);
+  return {
+    ...{ search, actor, kind },
+    orKinds: matches.slice(0, KINDS_MAX).map(([one]) => one),
+    category: view === 'all' ? undefined : view,
+    fromMs: timeOrNull(fromWallTime(from)),
+    toMs: timeOrNull(fromWallTime(`${to}T23:59:59.999`)),
+  };
 }
 
-const allRows = (criteria: ReturnType<typeof buildQuery>) =>
+/** Keeps scanning until the page is full, because a few changes can lie among many system events. */
+async function fetchPage(criteria: Criteria, before: string | null, signal: AbortSignal) {
+  const rows: AuditRow[] = [];
+  let next = before;
+  for (let requests = 0; requests < PAGE_REQUESTS_MAX && !signal.aborted; requests += 1) {
+    const page = await api.audit.events.query({ ...criteria, before: next, limit: PAGE_ROWS - rows.length });
+    rows.push(...page.rows);
+    next = page.next;
+    if (next === null || rows.length >= PAGE_ROWS) break;
+  }
+  return { rows, next };
+}
+
+const allRows = (criteria: Criteria) =>
   fetchByCursor(
     (before) => api.audit.events.query({ ...criteria, before, limit: RESPONSE_ROWS_MAX }),
     EXPORT_RESPONSES_MAX,
   );
 
 export function AuditLogPage() {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const urlFilters = route.useSearch();
   const navigate = route.useNavigate();
-  const form = useForm<Filters>({ search: '', actor: '', kind: '', from: '', to: '', ...urlFilters });
+  const form = useForm<Filters>({
+    show: '',
+    search: '',
+    actor: '',
+    kind: '',
+    from: '',
+    to: '',
+    ...urlFilters,
+  });
   const [filters] = useDebouncedValue(form.values, DEBOUNCE_MS);
   useEffect(() => {
     const search = Object.fromEntries(Object.entries(filters).filter(([, value]) => value !== ''));
     void navigate({ search, replace: true, resetScroll: false });
   }, [filters, navigate]);
-  const names = Object.entries<string>(i18n.getResourceBundle(i18n.language, 'translation').event);
-  const criteria = buildQuery(filters, names);
-  const query = useInfiniteQuery({
-    queryKey: ['events', criteria],
-    queryFn: ({ pageParam }) => api.audit.events.query({ ...criteria, before: pageParam, limit: PAGE_ROWS }),
-    initialPageParam: null as string | null,
-    getNextPageParam: (last) => last.next,
-  });
-  const rows = query.data?.pages.flatMap((page) => page.rows) ?? [];
+  const names = Object.entries(t('event', { returnObjects: true }) as Record<string, string>);
   return (
     <>
-      <PageHeader title={t('log.title')} lead={t('log.lead')} />
-      <FilterFields form={form} names={names} />
-      <ErrorNotice error={query.error} />
+      <PageHeader title={t('log.title')} lead={t('log.lead')} actions={<LogExportButton />} />
       <Surface flush>
-        {query.isLoading && <LoadingSkeleton />}
-        {rows.map((row) => (
-          <EventItem key={row.position} row={row} />
-        ))}
-        {rows.length > 0 && (
-          <Group className="sg-row" py={6} justify="flex-end">
-            <ExportButton
-              key={JSON.stringify(filters)}
-              name={t('log.title')}
-              columns={eventColumns(t)}
-              rows={() => allRows(criteria)}
-            />
-          </Group>
-        )}
-        {rows.length === 0 && query.isSuccess && (
-          <EmptyState icon={<IconBook2 />} title={t('log.none.title')}>
-            {t(query.hasNextPage ? 'log.none.further' : 'log.none.text')}
-          </EmptyState>
-        )}
+        <FilterFields form={form} names={names} />
+        <Events criteria={buildQuery(filters, names)} />
       </Surface>
-      <MoreButton label={t('log.older')} query={query} />
-      <LogExportCard />
+    </>
+  );
+}
+
+function Events({ criteria }: { criteria: Criteria }) {
+  const { t } = useTranslation();
+  const [open, setOpen] = useState<AuditRow | null>(null);
+  const query = useInfiniteQuery({
+    queryKey: ['events', criteria],
+    queryFn: ({ pageParam, signal }) => fetchPage(criteria, pageParam, signal),
+    initialPageParam: null as string | null,
+    getNextPageParam: (last) => last.next,
+    placeholderData: keepPreviousData,
+  });
+  const rows = query.data?.pages.flatMap((page) => page.rows) ?? [];
+  const columns = eventColumns<AuditRow>(t);
+  return (
+    <>
+      <ErrorNotice error={query.error} />
+      {query.isLoading && <LoadingSkeleton />}
+      <Table<AuditRow>
+        name={t('log.title')}
+        rows={rows}
+        columns={columns}
+        rowKey={(row) => row.position}
+        openKey={open?.position}
+        onOpen={setOpen}
+      />
+      {rows.length === 0 && query.isSuccess && (
+        <EmptyState icon={<IconBook2 />} title={t('log.none.title')}>
+          {t(query.hasNextPage ? 'log.none.further' : 'log.none.text')}
+        </EmptyState>
+      )}
+      {(rows.length > 0 || query.hasNextPage) && (
+        <div className="sg-table-bar">
+          <Hint flex={1} aria-live="polite">
+            {t(query.hasNextPage ? 'log.newest' : 'pager.total', { count: rows.length })}
+          </Hint>
+          <MoreButton label={t('log.older')} query={query} />
+          <ExportButton
+            key={JSON.stringify(criteria)}
+            name={t('log.title')}
+            columns={columns}
+            rows={() => allRows(criteria)}
+          />
+        </div>
+      )}
+      {open && <EventPanel row={open} onClose={() => setOpen(null)} />}
     </>
   );
 }
@@ -108,17 +161,31 @@ function FilterFields({ form, names }: { form: Form<Filters>; names: EventNames 
     .map(([value, label]) => ({ value, label }))
     .sort((a, b) => a.label.localeCompare(b.label));
   return (
-    <SimpleGrid cols={{ base: 1, xs: 2, md: 3, lg: 5 }}>
-      <SearchField placeholder={t('log.placeholder')} {...form.field('search')} />
-      <NativeSelect
-        label={t('log.column.event')}
-        data={[{ value: '', label: t('list.all') }, ...kinds]}
-        {...form.field('kind')}
-      />
-      <TextInput label={t('log.actor')} placeholder="operator/admin" {...form.field('actor')} />
-      <TextInput type="date" label={t('log.from')} {...form.field('from')} />
-      <TextInput type="date" label={t('log.to')} {...form.field('to')} />
-    </SimpleGrid>
+    <>
+      <div className="sg-table-bar">
+        <Box maw="100%" style={{ overflowX: 'auto' }}>
+          <SegmentedControl
+            size="xs"
+            aria-label={t('log.show.label')}
+            data={VIEWS.map((value) => ({ value, label: t(`log.show.${value}`) }))}
+            value={viewOf(form.values)}
+            onChange={(show) => form.setValues({ show })}
+          />
+        </Box>
+        <TableSearch placeholder={t('log.placeholder')} {...form.field('search')} />
+        <TableFilter label={t('log.column.event')} choices={kinds} {...form.field('kind')} />
+      </div>
+      <div className="sg-table-bar">
+        <TextInput
+          size="xs"
+          label={t('log.actor')}
+          placeholder={t('log.actorHint')}
+          {...form.field('actor')}
+        />
+        <TextInput size="xs" type="date" label={t('log.from')} {...form.field('from')} />
+        <TextInput size="xs" type="date" label={t('log.to')} {...form.field('to')} />
+      </div>
+    </>
   );
 }
 
@@ -130,23 +197,18 @@ async function download(reason: string): Promise<void> {
 }
 
 /** Exports the whole log as a signed file. The browser downloads it directly, so it can be of any size. */
-function LogExportCard() {
+function LogExportButton() {
   const { t } = useTranslation();
   const can = useCan();
   if (!can('logExport.begin')) return null;
   return (
-    <Card title={t('logExport.title')}>
-      <Hint>{t('logExport.text')}</Hint>
-      <Group>
-        <ReasonButton
-          button={<SecondaryButton>{t('logExport.action')}</SecondaryButton>}
-          title={t('logExport.action')}
-          explanation={t('logExport.ask')}
-          action={t('logExport.download')}
-          needsReason={false}
-          onConfirm={download}
-        />
-      </Group>
-    </Card>
+    <ReasonButton
+      button={<SecondaryButton>{t('logExport.action')}</SecondaryButton>}
+      title={t('logExport.action')}
+      explanation={t('logExport.text')}
+      action={t('logExport.download')}
+      needsReason={false}
+      onConfirm={download}
+    />
   );
 }

@@ -1,23 +1,16 @@
 /** The history of one certificate, key, user, rule or operator, newest first. */
 import { Button, NativeSelect, TextInput } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
-import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
 import type { HistorySubject } from '../../auth/history-link.tsx';
-import { useSession } from '../../auth/use-session.ts';
 import { InlineForm } from '../../components/forms.tsx';
 import { EmptyList, PageHeader } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
-import { ListCard } from '../../components/lists.tsx';
 import { OrganisationSelect } from '../../components/organisation-select.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { DraftDiff } from '../policy/draft-diff.tsx';
-import { EventItem, eventColumns } from './event-row.tsx';
-import '../policy/policy.css';
+import { HistoryTable } from './history-table.tsx';
 
 const SUBJECT_KINDS: readonly HistorySubject['of'][] = [
   'rule',
@@ -44,7 +37,14 @@ export function HistoryPage() {
       {subject.id === '' ? (
         <EmptyList icon={IconHistory} topic="past.history.choose" />
       ) : (
-        <History subject={subject} />
+        <HistoryTable subject={subject} />
+      )}
+      {subject.of === 'operator' && subject.id !== '' && (
+        <BodyText>
+          <TextLink to="/log" search={{ actor: `operator/${subject.id}` }}>
+            {t('past.history.doneBy', { name: subject.id })}
+          </TextLink>
+        </BodyText>
       )}
     </>
   );
@@ -79,44 +79,5 @@ function SubjectForm({ subject }: { subject: HistorySubject }) {
         {t('past.show')}
       </Button>
     </InlineForm>
-  );
-}
-
-function History({ subject }: { subject: HistorySubject }) {
-  const { t } = useTranslation();
-  const organisation = useSession().organisation ?? subject.organisation;
-  const query = useQuery({
-    queryKey: ['events', 'history', subject],
-    queryFn: () => api.audit.history.query({ ...subject, organisation }),
-  });
-  return (
-    <QueryResult query={query}>
-      {(rows) => (
-        <>
-          <ListCard
-            name={t('past.history.title')}
-            rows={rows.toReversed()}
-            columns={eventColumns<(typeof rows)[number]>(t)}
-            renderRow={({ rule, ...row }) => (
-              <EventItem
-                key={row.position}
-                row={row}
-                title={rule && t(`past.history.rule.${rule.kind}`, { place: rule.place })}
-              >
-                {rule && rule.kind !== 'moved' && <DraftDiff before={rule.before} after={rule.after} />}
-              </EventItem>
-            )}
-            empty={<EmptyList icon={IconHistory} topic="past.history.none" />}
-          />
-          {subject.of === 'operator' && (
-            <BodyText>
-              <TextLink to="/log" search={{ actor: `operator/${subject.id}` }}>
-                {t('past.history.doneBy', { name: subject.id })}
-              </TextLink>
-            </BodyText>
-          )}
-        </>
-      )}
-    </QueryResult>
   );
 }

@@ -57,14 +57,18 @@ export function MessageDetails({ spoolId }: { spoolId: string }) {
 function TraceView({ mail }: { mail: MessageTrace }) {
   const { t } = useTranslation();
   const { decision } = mail;
+  // For incoming mail, the verdict is how it arrived. For outgoing mail, it is how it left.
+  const isOutgoing = mail.session?.zone === 'inside';
+  const arrival = decision && <VerdictCard verdict={decision.verdict} />;
   return (
     <>
       <Envelope mail={mail} />
       {mail.outcomes.some(({ status }) => status === 'quarantined') && (
         <QuarantineCards spoolId={mail.spoolId} />
       )}
-      {decision && <VerdictCard verdict={decision.verdict} />}
+      {!isOutgoing && arrival}
       {decision && <Recipients mail={mail} decision={decision} />}
+      {isOutgoing && arrival}
       <HopsCard mail={mail} />
       {mail.reports.map((report) => (
         <Card

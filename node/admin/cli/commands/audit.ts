@@ -4,6 +4,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type ProvenErasure, readErasureProof } from '#node/admin/audit/erasure-proof.ts';
+import { EVENT_CATEGORIES } from '#node/admin/audit/event-category.ts';
 import { exportLog } from '#node/admin/audit/export-log.ts';
 import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
 import type { AuditReport } from '#node/admin/audit/verify-export.ts';
@@ -40,6 +41,7 @@ export const commands: Commands = {
       search: option('TEXT', 'Only events that contain this text'),
       actor: option('TEXT', 'Only events caused by this operator'),
       kind: option('EVENT', 'Only events of this type'),
+      category: option(oneOf(EVENT_CATEGORIES), 'Only changes by people, sign-ins, or system events'),
       from: option(timeOrAge, 'Start of the period: a time, or an age such as 2d'),
       to: option(timeOrAge, 'End of the period'),
       all,

@@ -13,7 +13,7 @@ import { certificateLink } from '../../../components/links.tsx';
 import { DataTable } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Hint } from '../../../components/text.tsx';
-import { eventColumns } from '../../audit-log/event-row.tsx';
+import { HistoryTable } from '../../audit-log/history-table.tsx';
 import { shortName } from '../../certificates/certificate-text.ts';
 import { CertificateState, stateOf } from '../../certificates/list/certificate-state.tsx';
 
@@ -85,28 +85,6 @@ export function KeysSection({ owner, title, none, aside }: KeysProps) {
 
 export function ActivitySections({ of, id }: { of: 'person' | 'domain'; id: string }) {
   const can = useCan();
-  return can('audit.history') && <History of={of} id={id} />;
-}
-
-function History(subject: { of: 'person' | 'domain'; id: string }) {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['events', 'history', subject],
-    queryFn: () => api.audit.history.query(subject),
-  });
-  return (
-    <Surface title={t('person.history')} flush>
-      <QueryResult query={query}>
-        {(rows) => (
-          <DataTable
-            bare
-            name={t('person.history')}
-            rows={rows.toReversed()}
-            columns={eventColumns<(typeof rows)[number]>(t)}
-            rowKey={(row) => row.position}
-          />
-        )}
-      </QueryResult>
-    </Surface>
-  );
+  return can('audit.history') && <HistoryTable subject={{ of, id }} title={t('person.history')} />;
 }

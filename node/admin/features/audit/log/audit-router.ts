@@ -1,6 +1,7 @@
 /** Procedures for reading the audit log. */
 
 import { z } from 'zod';
+import { EVENT_CATEGORIES } from '#node/admin/audit/event-category.ts';
 import { organisationName, read, router } from '#node/admin/server/api/trpc.ts';
 import { ENTITY_KINDS } from './audit-types.ts';
 
@@ -44,6 +45,8 @@ export const auditRouter = router({
         search: z.string().trim().max(200).default(''),
         orKinds: z.array(kind).max(200).default([]),
         kind: kind.default(''),
+        /** `changes` are those made by people or API tokens. Omit it for all events. */
+        category: z.enum(EVENT_CATEGORIES).optional(),
         actor: z.string().trim().max(200).default(''),
         fromMs: optionalTimeMs,
         toMs: optionalTimeMs,

@@ -6,6 +6,7 @@
  */
 
 import type { StoredEvent } from '#consensus/event-log.ts';
+import { categoryOf, type EventCategory } from '#node/admin/audit/event-category.ts';
 import { findCertificate } from '#node/admin/features/pki/certificates/known-certificates.ts';
 import { eventId } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -88,6 +89,7 @@ export function auditService(
       search: string;
       orKinds?: readonly string[];
       kind?: string;
+      category?: EventCategory | undefined;
       actor: string;
       fromMs: number | null;
       toMs: number | null;
@@ -101,6 +103,7 @@ export function auditService(
         (request.toMs === null || e.atMs <= request.toMs) &&
         e.actor.toLowerCase().includes(actor) &&
         (!request.kind || e.kind === request.kind) &&
+        (!request.category || categoryOf(e) === request.category) &&
         (search === '' ||
           request.orKinds?.includes(e.kind) ||
           `#${e.position}` === search ||

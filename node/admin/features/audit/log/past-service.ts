@@ -5,6 +5,7 @@
  */
 
 import { stringify } from 'yaml';
+import { categoryOf } from '#node/admin/audit/event-category.ts';
 import { LogFold } from '#node/admin/audit/log-fold.ts';
 import { type Moment, MomentError, momentText, readMoment } from '#node/admin/audit/moment.ts';
 import { type Changes, changesBetween } from '#node/admin/audit/past-state.ts';
@@ -47,6 +48,8 @@ export interface Difference {
     /** The events that caused the difference, oldest first. `earlierEvents` counts older ones that are omitted. */
     readonly events: readonly ChangeRow[];
     readonly earlierEvents: number;
+    /** None of the events is a change made by a person or an API token. */
+    readonly isAutomatic: boolean;
   })[];
 }
 
@@ -77,7 +80,12 @@ function differenceView({ from, to, differences, streams }: Changes): Difference
     total: differences.length,
     rows: sections.flatMap(([section, all]) => {
       const [earlier, later] = [rowsOf(from, section), rowsOf(to, section)];
-      return all.slice(0, ROWS_MAX).map(({ id, kind, events }) => ({
+      // Thousands of renewals must not displace one manual change.
+      const ranked =
+        all.length > ROWS_MAX
+          ? all.toSorted((a, b) => Number(isAutomatic(a.events)) - Number(isAutomatic(b.events)))
+          : all;
+      return ranked.slice(0, ROWS_MAX).map(({ id, kind, events }) => ({
         section,
         id,
         name: nameOf(later.get(id) ?? earlier.get(id)),
@@ -86,10 +94,14 @@ function differenceView({ from, to, differences, streams }: Changes): Difference
         after: textOf(later.get(id)),
         events: events.slice(-EVENTS_MAX),
         earlierEvents: Math.max(0, events.length - EVENTS_MAX),
+        isAutomatic: isAutomatic(events),
       }));
     }),
   };
 }
+
+const isAutomatic = (events: readonly ChangeRow[]): boolean =>
+  events.length > 0 && events.every((event) => categoryOf(event) !== 'changes');
 
 /** The row's owner or subject, for rows whose ID is a fingerprint or random. */
 const nameOf = (row: StateRow | undefined): string =>

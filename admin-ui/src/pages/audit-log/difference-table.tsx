@@ -1,0 +1,141 @@
+/** What differs between two moments, one sentence per item. The side panel has the events and the record. */
+import { Anchor, Checkbox } from '@mantine/core';
+import { IconHistory } from '@tabler/icons-react';
+import type { TFunction } from 'i18next';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import type { api } from '../../api/client.ts';
+import { urlAt } from '../../api/past.ts';
+import { formatNumber } from '../../components/format.tsx';
+import { EmptyList, Surface } from '../../components/layout.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { DataTable } from '../../components/lists.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { SidePanel } from '../../components/side-panel.tsx';
+import { Table } from '../../components/table.tsx';
+import { Caption, Hint, StatusBadge } from '../../components/text.tsx';
+import { DraftDiff } from '../policy/draft-diff.tsx';
+import { Sentence } from './event-table.tsx';
+import { actorName, shortenIds } from './event-text.ts';
+import '../policy/policy.css';
+
+type Difference = Extract<Awaited<ReturnType<typeof api.audit.difference.query>>, { state: 'ready' }>;
+type Row = Difference['rows'][number];
+
+const TONES = { added: 'calm', removed: 'bad', changed: 'warn' } as const;
+
+const keyOf = ({ section, id }: Row): string => `${section} ${id}`;
+const nameOf = ({ name, id }: Row): string => shortenIds(name || id);
+const distinct = (texts: readonly string[]): string => [...new Set(texts.filter(Boolean))].join('; ');
+const timeOf = ({ events }: Row): number | null => events.at(-1)?.atMs ?? null;
+
+const columnsOf = (t: TFunction): Column<Row>[] => [
+  { label: t('log.column.time'), value: timeOf, isTime: true },
+  {
+    label: t('log.actor'),
+    value: (row) => distinct(row.events.map(({ actor }) => actorName(t, actor))),
+    filter: true,
+  },
+  {
+    label: t('past.difference.section'),
+    value: (row) => t(`past.section.${row.section}`),
+    filter: true,
+    hidden: true,
+  },
+  {
+    label: t('log.column.about'),
+    value: (row) => `${row.name} ${row.id}`.trim(),
+    render: (row) => <Sentence title={t(`past.section.${row.section}`)} subject={nameOf(row)} />,
+  },
+  {
+    label: t('past.difference.kind'),
+    value: (row) => t(`past.kind.${row.kind}`),
+    render: (row) => <StatusBadge tone={TONES[row.kind]}>{t(`past.kind.${row.kind}`)}</StatusBadge>,
+    filter: true,
+  },
+  {
+    label: t('past.difference.events'),
+    value: (row) => distinct(row.events.map(({ kind }) => t(`event.${kind}`, kind))),
+  },
+  { label: t('log.column.why'), value: (row) => distinct(row.events.map(({ reason }) => reason)) },
+  { label: t('past.difference.before'), value: (row) => row.before, hidden: true },
+  { label: t('past.difference.after'), value: (row) => row.after, hidden: true },
+];
+
+export function DifferenceTable({ result: { from, to, events, total, rows } }: { result: Difference }) {
+  const { t } = useTranslation();
+  const [showsAutomatic, setShowsAutomatic] = useState(false);
+  const [open, setOpen] = useState<Row | null>(null);
+  const manual = rows.filter(({ isAutomatic }) => !isAutomatic);
+  const automatic = rows.length - manual.length;
+  return (
+    <>
+      {total > rows.length && (
+        <Notice tone="warn">{t('past.difference.more', { shown: rows.length, total })}</Notice>
+      )}
+      <DataTable
+        name={t('past.difference.title')}
+        rows={(showsAutomatic ? rows : manual).toSorted((a, b) => (timeOf(b) ?? 0) - (timeOf(a) ?? 0))}
+        columns={columnsOf(t)}
+        rowKey={keyOf}
+        rowLabel={nameOf}
+        openKey={open ? keyOf(open) : undefined}
+        onOpen={setOpen}
+        toolbar={
+          automatic > 0 && (
+            <Checkbox
+              label={t('past.difference.automatic', { total: formatNumber(automatic) })}
+              checked={showsAutomatic}
+              onChange={({ currentTarget }) => setShowsAutomatic(currentTarget.checked)}
+            />
+          )
+        }
+        empty={
+          <EmptyList
+            icon={IconHistory}
+            topic={`past.difference.${automatic > 0 ? 'onlyAutomatic' : 'none'}`}
+          />
+        }
+      />
+      <Hint>{t('past.difference.between', { from: from.position, to: to.position, events, total })}</Hint>
+      {open && <DifferencePanel row={open} onClose={() => setOpen(null)} />}
+    </>
+  );
+}
+
+function DifferencePanel({ row, onClose }: { row: Row; onClose(): void }) {
+  const { t } = useTranslation();
+  const columns: Column<Row['events'][number]>[] = [
+    { label: t('log.column.time'), value: ({ atMs }) => atMs, isTime: true },
+    { label: t('log.actor'), value: ({ actor }) => actorName(t, actor) },
+    { label: t('log.column.event'), value: ({ kind }) => t(`event.${kind}`, kind) },
+    { label: t('log.column.why'), value: ({ reason }) => reason },
+    {
+      label: t('log.column.position'),
+      value: ({ position }) => position,
+      render: ({ position }) => (
+        <Anchor inherit underline="always" href={urlAt(position, '/log')} title={t('past.atPosition')}>
+          #{position}
+        </Anchor>
+      ),
+    },
+  ];
+  return (
+    <SidePanel title={`${t(`past.section.${row.section}`)}: ${nameOf(row)}`} onClose={onClose}>
+      {row.events.length > 0 && (
+        <Surface flush>
+          <Table
+            name={t('past.difference.events')}
+            rows={row.events}
+            columns={columns}
+            rowKey={({ position }) => position}
+          />
+        </Surface>
+      )}
+      {row.earlierEvents > 0 && (
+        <Caption>{t('past.difference.earlier', { events: row.earlierEvents })}</Caption>
+      )}
+      <DraftDiff before={row.before} after={row.after} />
+    </SidePanel>
+  );
+}

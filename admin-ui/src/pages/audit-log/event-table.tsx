@@ -1,0 +1,103 @@
+/** The columns of a table of events, and the side panel with one event's full record. */
+
+import { Anchor, DataList, Group } from '@mantine/core';
+import type { TFunction } from 'i18next';
+import type { ReactNode } from 'react';
+import { useTranslation } from 'react-i18next';
+import { urlAt } from '../../api/past.ts';
+import type { AuditRow } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { Time } from '../../components/format.tsx';
+import { Surface } from '../../components/layout.tsx';
+import { TextLink } from '../../components/links.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { SidePanel } from '../../components/side-panel.tsx';
+import { Fact } from '../../components/text.tsx';
+import { actorName, eventSubject, eventTitle } from './event-text.ts';
+
+/** Such as “User added: alice@example.org”. */
+export function Sentence({ title, subject }: { title: string; subject: string }) {
+  return (
+    <span className="sg-long">
+      {title}
+      {subject !== '' && (
+        <>
+          : <strong>{subject}</strong>
+        </>
+      )}
+    </span>
+  );
+}
+
+/** The hidden columns carry the exact identifiers into searches and exports. */
+export const eventColumns = <Row extends AuditRow>(
+  t: TFunction,
+  titleOf = (row: Row): string => eventTitle(t, row),
+): Column<Row>[] => [
+  { label: t('log.column.time'), value: (row) => row.atMs, isTime: true },
+  { label: t('log.actor'), value: (row) => actorName(t, row.actor), filter: true },
+  {
+    label: t('log.column.event'),
+    value: titleOf,
+    render: (row) => <Sentence title={titleOf(row)} subject={eventSubject(row)} />,
+    filter: true,
+  },
+  { label: t('log.column.about'), value: (row) => `${row.name} ${row.stream}`.trim(), hidden: true },
+  { label: t('log.column.why'), value: (row) => row.reason, width: '28%' },
+  { label: t('log.column.actorId'), value: (row) => row.actor, hidden: true },
+  { label: t('log.column.position'), value: (row) => Number(row.position), hidden: true },
+];
+
+interface EventPanelProps {
+  readonly row: AuditRow;
+  /** Replaces the event's name. */
+  readonly title?: string;
+  /** Shown above the record. */
+  readonly children?: ReactNode;
+  onClose(): void;
+}
+
+export function EventPanel({ row, title, children, onClose }: EventPanelProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  return (
+    <SidePanel title={title ?? eventTitle(t, row)} onClose={onClose}>
+      <DataList labelWidth={140}>
+        <Fact label={t('log.column.time')}>
+          <Time atMs={row.atMs} />
+        </Fact>
+        <Fact label={t('log.actor')}>{actorName(t, row.actor)}</Fact>
+        {eventSubject(row) !== '' && <Fact label={t('log.column.about')}>{eventSubject(row)}</Fact>}
+        {row.reason !== '' && <Fact label={t('log.column.why')}>{row.reason}</Fact>}
+      </DataList>
+      <Group gap="md">
+        {can('audit.moment') && (
+          <Anchor size="sm" href={urlAt(row.position, '/rules')}>
+            {t('past.atPosition')}
+          </Anchor>
+        )}
+        {can('audit.difference') && (
+          <TextLink size="sm" to="/log/difference" search={{ from: row.position }}>
+            {t('past.since')}
+          </TextLink>
+        )}
+      </Group>
+      {children}
+      <Surface title={t('log.record')}>
+        <DataList labelWidth={140}>
+          <Fact label={t('log.column.position')}>{row.position}</Fact>
+          <Fact label={t('log.kind')}>{row.kind}</Fact>
+          <Fact label={t('log.column.actorId')}>{row.actor}</Fact>
+          <Fact label={t('log.stream')}>
+            {t('log.version', { stream: row.stream, version: row.version })}
+          </Fact>
+          <Fact label={t('log.node')}>{row.node}</Fact>
+          <Fact label={t('log.hash')}>
+            <code>{row.hash}</code>
+          </Fact>
+        </DataList>
+        {row.payload !== '' && <pre className="sg-source">{row.payload}</pre>}
+      </Surface>
+    </SidePanel>
+  );
+}

@@ -1,0 +1,54 @@
+/** The events that concern one item, newest first. */
+import { IconHistory } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { HistorySubject } from '../../auth/history-link.tsx';
+import { useSession } from '../../auth/use-session.ts';
+import { EmptyList } from '../../components/layout.tsx';
+import { DataTable } from '../../components/lists.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { DraftDiff } from '../policy/draft-diff.tsx';
+import { EventPanel, eventColumns } from './event-table.tsx';
+import { eventTitle } from './event-text.ts';
+import '../policy/policy.css';
+
+type Row = Awaited<ReturnType<typeof api.audit.history.query>>[number];
+
+export function HistoryTable({ subject, title }: { subject: HistorySubject; title?: string }) {
+  const { t } = useTranslation();
+  const organisation = useSession().organisation ?? subject.organisation;
+  const [open, setOpen] = useState<Row | null>(null);
+  const query = useQuery({
+    queryKey: ['events', 'history', subject],
+    queryFn: () => api.audit.history.query({ ...subject, organisation }),
+  });
+  const titleOf = (row: Row): string =>
+    row.rule ? t(`past.history.rule.${row.rule.kind}`, { place: row.rule.place }) : eventTitle(t, row);
+  return (
+    <>
+      <QueryResult query={query}>
+        {(rows) => (
+          <DataTable<Row>
+            name={t('past.history.title')}
+            title={title}
+            rows={rows.toReversed()}
+            columns={eventColumns<Row>(t, titleOf)}
+            rowKey={(row) => row.position}
+            openKey={open?.position}
+            onOpen={setOpen}
+            empty={<EmptyList icon={IconHistory} topic="past.history.none" />}
+          />
+        )}
+      </QueryResult>
+      {open && (
+        <EventPanel row={open} title={titleOf(open)} onClose={() => setOpen(null)}>
+          {open.rule && open.rule.kind !== 'moved' && (
+            <DraftDiff before={open.rule.before} after={open.rule.after} />
+          )}
+        </EventPanel>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,35 @@
+/** Separates the changes that people make from sign-ins and from the gateway's own work. Pure. */
+
+export const EVENT_CATEGORIES = ['changes', 'sign-ins', 'system'] as const;
+export type EventCategory = (typeof EVENT_CATEGORIES)[number];
+
+const SYSTEM_ACTOR = /^(?:system|node\/.*)$/;
+
+/** Recorded in a person's name, although nobody asked for them. */
+const BOOKKEEPING = new Set(['OperatorSessionUsed', 'ApiRequestBegun', 'ApiRequestEnded']);
+
+const SIGN_INS = new Set([
+  'OperatorSignedIn',
+  'OperatorConfirmed',
+  'OperatorSessionEnded',
+  'OperatorAppCodeUsed',
+  'OperatorPasskeyUsed',
+  'OperatorRecoveryCodeUsed',
+  'PdfLoginAttempted',
+  'PdfLoginSucceeded',
+  'PdfSessionEnded',
+  'PdfAddressFailed',
+  'PdfAddressCleared',
+]);
+
+/** An unknown actor or kind counts as a change, so that the default view does not hide it. */
+export function categoryOf({
+  kind,
+  actor,
+}: {
+  readonly kind: string;
+  readonly actor: string;
+}): EventCategory {
+  if (SIGN_INS.has(kind)) return 'sign-ins';
+  return SYSTEM_ACTOR.test(actor) || BOOKKEEPING.has(kind) ? 'system' : 'changes';
+}
