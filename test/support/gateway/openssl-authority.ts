@@ -35,7 +35,7 @@ const KEY_USAGE: Readonly<Record<Use, string>> = {
   encrypt: 'keyEncipherment',
 };
 
-export function opensslAuthority(name: string): OpensslAuthority {
+export function opensslAuthority(name: string, days = 30): OpensslAuthority {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-authority-'));
   const run = (args: readonly string[], input?: Buffer | string): Buffer =>
     execFileSync('openssl', [...args], { cwd: folder, input, stdio: ['pipe', 'pipe', 'pipe'] });
@@ -60,7 +60,7 @@ export function opensslAuthority(name: string): OpensslAuthority {
     ]);
     writeFileSync(join(folder, 'extensions'), `${extensions.join('\n')}\n`);
     const by = issuer ? ['-CA', `${issuer}.pem`, '-CAkey', `${issuer}.key`] : ['-signkey', `${who}.key`];
-    const rest = ['-extfile', 'extensions', '-days', '30', '-set_serial', `0x${serial()}`];
+    const rest = ['-extfile', 'extensions', '-days', `${days}`, '-set_serial', `0x${serial()}`];
     run(['x509', '-req', '-in', 'csr', '-out', `${who}.pem`, ...by, ...rest]);
   };
   const serial = (): string => run(['rand', '-hex', '8']).toString().trim().replace(/^./, '1');
