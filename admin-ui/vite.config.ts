@@ -7,6 +7,7 @@ import { join, resolve } from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import react from '@vitejs/plugin-react';
 import { defineConfig, type Plugin } from 'vite';
+import { manual } from './plugins/manual.ts';
 import { textsOnDemand } from './plugins/texts.ts';
 
 const COMPRESSIBLE = /\.(js|css|svg|json)$/;
@@ -48,8 +49,8 @@ const GROUPS = [
 const GATEWAY_URL = process.env.SEALGATE_DEV_GATEWAY ?? 'http://127.0.0.1:8080';
 
 export default defineConfig({
-  plugins: [react(), textsOnDemand(), compressedCopies()],
-  server: { proxy: { '^/(trpc|api|log-export)/': { target: GATEWAY_URL, changeOrigin: true } } },
+  plugins: [react(), textsOnDemand(), manual(), compressedCopies()],
+  server: { proxy: { '^/(trpc|api|log-export|manual)/': { target: GATEWAY_URL, changeOrigin: true } } },
   build: {
     target: 'es2022',
     modulePreload: { polyfill: false },

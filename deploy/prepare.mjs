@@ -67,12 +67,13 @@ export function ensureInstalled({ withTools: wantsTools }) {
   runOnce(wanted, lock, 'node_modules', withTools ? install : [...install, '--omit=dev'], 'npm ci');
 }
 
-/** Builds the admin UI if its sources have changed. */
+/** Builds the admin UI, which includes the manual, if its sources have changed. */
 export function ensurePageBuilt() {
   const ui = ['index.html', 'package.json', 'vite.config.ts', 'plugins', 'src', 'public'].map((p) =>
     join('admin-ui', p),
   );
-  const sources = hashOf([...ui, 'locales', 'package-lock.json']);
+  const manual = ['docs', ...readdirSync(ROOT).filter((name) => name.endsWith('.md'))];
+  const sources = hashOf([...ui, ...manual, 'locales', 'package-lock.json']);
   if (existsSync(join(ROOT, 'admin-ui/dist/index.html')) && stampIs('page', sources)) return;
   console.error('Building the admin UI …');
   const build = [node24(), 'node_modules/vite/bin/vite.js', 'build', 'admin-ui', '--logLevel', 'warn'];

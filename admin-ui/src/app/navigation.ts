@@ -162,3 +162,5 @@ export function pageAt(path: string, search: Readonly<Record<string, unknown>>):
   const precision = (candidate: Page): number => candidate.to.length + (candidate.search ? 0.5 : 0);
   return PAGES.filter(matches).sort((a, b) => precision(b) - precision(a))[0];
 }
+
+export const helpUrl = ({ help }: Page): string => `/manual/${help.replace(/#|$/, '.html$&')}`;

@@ -2,7 +2,7 @@
 
 import { AppShell, Box, Burger, FocusTrap, Group, Stack } from '@mantine/core';
 import { useMediaQuery, useWindowEvent } from '@mantine/hooks';
-import { IconHistory, IconLogout } from '@tabler/icons-react';
+import { IconHelpCircle, IconHistory, IconLogout } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';
 import { lazy, type ReactNode, Suspense, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -14,11 +14,13 @@ import { Logo } from '../components/logo.tsx';
 import { Notice } from '../components/notice.tsx';
 import { ColourSchemeSwitch, LanguageSelect } from '../components/preferences.tsx';
 import { Caption } from '../components/text.tsx';
+import { timeZone } from '../components/time-zone.ts';
 import { toastError } from '../components/toast.tsx';
 import { FirstPage, Menu, PageTabs } from './menu.tsx';
+import { helpUrl } from './navigation.ts';
 import { useCurrentPage, useIsOffered, useMenu } from './use-navigation.ts';
 
-const HEADER_PARTS = { tabs: <PageTabs /> };
+const HEADER_PARTS = { tabs: <PageTabs />, help: <HelpLink /> };
 
 export function Shell({ children }: { children: ReactNode }) {
   const { t } = useTranslation();
@@ -29,7 +31,7 @@ export function Shell({ children }: { children: ReactNode }) {
     <AppShell
       layout="alt"
       header={{ height: { base: 56, sm: 0 } }}
-      navbar={{ width: 240, breakpoint: 'sm', collapsed: { mobile: !opened } }}
+      navbar={{ width: 248, breakpoint: 'sm', collapsed: { mobile: !opened } }}
       padding="md"
     >
       <a className="sg-skip" href="#main">
@@ -57,7 +59,7 @@ export function Shell({ children }: { children: ReactNode }) {
           <div className="sg-menu">
             <Menu onChosen={close} />
           </div>
-          <Stack gap={6} pt={6}>
+          <Stack gap={4} pt={4}>
             <PastButton />
             <Group gap="xs" wrap="nowrap">
               <Box flex={1}>
@@ -87,6 +89,7 @@ export function Shell({ children }: { children: ReactNode }) {
                 {t('signOut')}
               </SubtleButton>
             </Group>
+            <Caption truncate>{t('timeZone', { zone: timeZone() })}</Caption>
           </Stack>
         </AppShell.Navbar>
       </FocusTrap>
@@ -117,6 +120,24 @@ function usePhoneMenu() {
   return { opened, isHidden: isPhone && !opened, burger, open: () => setRequested(true), close };
 }
 
+/** Opens in another tab, so that a form keeps its input. */
+function HelpLink() {
+  const { t } = useTranslation();
+  const { page } = useCurrentPage();
+  return (
+    <a
+      className="sg-help"
+      href={page ? helpUrl(page) : '/manual'}
+      target="_blank"
+      rel="noopener"
+      title={t('nav.helpTitle')}
+    >
+      <IconHelpCircle size={18} aria-hidden />
+      {t('nav.help')}
+    </a>
+  );
+}
+
 const PointInTimeDialog = lazy(() => import('./point-in-time-dialog.tsx'));
 
 /** The menu button for viewing a past state, shown to operators who have that permission. */
@@ -126,7 +147,12 @@ function PastButton() {
   if (!useCan()('audit.moment')) return null;
   return (
     <>
-      <RowButton leftSection={<IconHistory size={16} aria-hidden />} onClick={() => setOpened(true)}>
+      <RowButton
+        size="compact-xs"
+        h={26}
+        leftSection={<IconHistory size={16} aria-hidden />}
+        onClick={() => setOpened(true)}
+      >
         {t('past.open')}
       </RowButton>
       <Suspense>{opened && <PointInTimeDialog onClose={() => setOpened(false)} />}</Suspense>

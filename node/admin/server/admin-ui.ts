@@ -6,6 +6,7 @@ import type { FastifyInstance, FastifyReply } from 'fastify';
 import { securityHeaders, styleNonce } from '#node/platform/http/security-headers.ts';
 
 const START_PAGE = 'index.html';
+const MANUAL_START = '/manual/contents.html';
 const NONCE_PLACEHOLDER = '__STYLE_NONCE__';
 const YEAR_SECONDS = 365 * 86_400; // Files under assets/ have a content hash in their name.
 
@@ -50,6 +51,8 @@ export async function serveAdminUi(app: FastifyInstance, root: string, tls: bool
     });
   }
   app.get('/', (_request, reply) => sendStartPage(reply));
+  for (const path of ['/manual', '/manual/'])
+    app.get(path, (_request, reply) => reply.redirect(MANUAL_START));
   app.setNotFoundHandler((request, reply) => {
     if (request.method === 'GET' && isPagePath(request.url)) return sendStartPage(reply);
     return reply.code(404).type('text/plain').send('not found\n');

@@ -1,0 +1,115 @@
+/** Renders the manual (`docs/`) to static pages below `manual/`, so that the gateway serves its own help. */
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { Marked, Renderer } from 'marked';
+import type { Plugin } from 'vite';
+
+const ROOT = join(import.meta.dirname, '../..');
+
+const escapeHtml = (text: string): string => text.replace(/[&<>"]/g, (char) => `&#${char.charCodeAt(0)};`);
+
+/** Whether a file of the repository is part of the manual. Links to anything else, such as source code, become text. */
+const isInManual = (path: string): boolean =>
+  /^docs\/|^[A-Z]+(\.md)?$/.test(path) && existsSync(join(ROOT, path)) && statSync(join(ROOT, path)).isFile();
+
+/** Examples are stored as text, so that the admin UI's origin serves no scripts but its own. */
+function servedPath(path: string): string {
+  if (path === 'docs/index.md') return 'manual/contents.html';
+  const served = `manual/${path.replace(/^docs\//, '')}`;
+  return served.endsWith('.png')
+    ? served
+    : served.endsWith('.md')
+      ? `${served.slice(0, -3)}.html`
+      : `${served}.txt`;
+}
+
+/** Builds a heading's anchor the way GitHub does, so that the same links work in both places. */
+const anchorOf = (heading: string): string =>
+  heading
+    .replace(/\]\([^)]*\)/g, '')
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}\s_-]/gu, '')
+    .replace(/\s/g, '-');
+
+/** Adds the files that the page refers to to `linked`. */
+function renderPage(path: string, linked: Set<string>): string {
+  const headings: { depth: number; id: string; html: string }[] = [];
+  const urlOf = (href: string): string | null => {
+    if (/^(https?:|mailto:|#)/.test(href)) return escapeHtml(href);
+    const [file = '', anchor] = href.split('#');
+    const target = posix.join(posix.dirname(path), file);
+    if (!isInManual(target)) return null;
+    linked.add(target);
+    return escapeHtml(`/${servedPath(target)}${anchor ? `#${anchor}` : ''}`);
+  };
+  const markdown = new Marked({
+    renderer: {
+      heading({ tokens, depth, text }) {
+        let id = anchorOf(text);
+        for (let n = 1; headings.some((other) => other.id === id); n++) id = `${anchorOf(text)}-${n}`;
+        const html = this.parser.parseInline(tokens);
+        headings.push({ depth, id, html: html.replace(/<[^>]*>/g, '') });
+        return `<h${depth} id="${id}">${html}</h${depth}>\n`;
+      },
+      link({ href, tokens }) {
+        const [url, label] = [urlOf(href), this.parser.parseInline(tokens)];
+        if (url === null) return label;
+        const download = /^\/.*\.txt$/.test(url) ? ` download="${escapeHtml(posix.basename(href))}"` : '';
+        return `<a href="${url}"${download}>${label}</a>`;
+      },
+      image({ href, text }) {
+        const url = urlOf(href);
+        return url?.startsWith('/') ? `<img src="${url}" alt="${escapeHtml(text)}">` : escapeHtml(text);
+      },
+      html: ({ text }) => (text.startsWith('<!--') ? '' : escapeHtml(text)),
+      // Regions that scroll need the focus, for keyboard users.
+      code: ({ text }) => `<pre tabindex="0"><code>${escapeHtml(text)}</code></pre>\n`,
+      table(token) {
+        return `<div class="table" tabindex="0">${Renderer.prototype.table.call(this, token)}</div>\n`;
+      },
+    },
+  });
+  const body = markdown.parse(readFileSync(join(ROOT, path), 'utf8'), { async: false });
+  const sections = headings
+    .filter(({ depth }) => depth === 2)
+    .map(({ id, html }) => `<li><a href="#${id}">${html}</a></li>`);
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="robots" content="noindex">
+<title>${headings[0]?.html ?? path} · Sealgate</title>
+<link rel="icon" href="/favicon.svg" type="image/svg+xml">
+<link rel="stylesheet" href="/manual/manual.css">
+<script src="/colour-scheme.js"></script>
+</head>
+<body>
+<header><a href="/manual/contents.html">Sealgate manual</a><a href="/">Admin UI</a></header>
+<main>
+${body}</main>
+${sections.length > 1 ? `<nav aria-label="On this page"><ul>${sections.join('')}</ul></nav>` : ''}
+</body>
+</html>
+`;
+}
+
+/** Every page in `docs/` and everything that these refer to, by the path at which it is served. */
+export function manualFiles(): Map<string, string | Buffer> {
+  const files = new Map<string, string | Buffer>();
+  const paths = new Set(globSync('docs/**/*.md', { cwd: ROOT }).sort());
+  for (const path of paths)
+    files.set(
+      servedPath(path),
+      path.endsWith('.md') ? renderPage(path, paths) : readFileSync(join(ROOT, path)),
+    );
+  return files.set('manual/manual.css', readFileSync(join(import.meta.dirname, 'manual.css')));
+}
+
+export const manual = (): Plugin => ({
+  name: 'manual',
+  apply: 'build',
+  generateBundle() {
+    for (const [fileName, source] of manualFiles()) this.emitFile({ type: 'asset', fileName, source });
+  },
+});

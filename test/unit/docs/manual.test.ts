@@ -1,0 +1,60 @@
+/** The manual as the gateway serves it: every link, anchor and picture has its target, and so has every page's help link. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { adminTexts } from '../../support/admin-texts.ts';
+
+const { manualFiles } = await import(pathToFileURL('admin-ui/plugins/manual.ts').href);
+const { PAGES, helpUrl } = await import(pathToFileURL('admin-ui/src/app/navigation.ts').href);
+
+const files: Map<string, string | Buffer> = manualFiles();
+const pages = [...files].filter((file): file is [string, string] => file[0].endsWith('.html'));
+const OUTSIDE_MANUAL = ['/', '/favicon.svg', '/colour-scheme.js'];
+
+function exists(url: string): boolean {
+  const [path = '', anchor] = url.split('#');
+  const content = files.get(path.slice(1));
+  return content !== undefined && (anchor === undefined || content.includes(` id="${anchor}"`));
+}
+
+it('has a section for the help link of every page', () => {
+  assert.ok(PAGES.length > 30);
+  assert.deepEqual(
+    PAGES.map(helpUrl).filter((url: string) => !exists(url)),
+    [],
+  );
+  assert.equal(exists('/manual/guides/keys.html#no-such-section'), false);
+});
+
+it('has a label and search keywords for every page', () => {
+  const { nav, keywords } = adminTexts('en');
+  assert.deepEqual(
+    PAGES.map(({ name }: { name: string }) => name).filter(
+      (name: string) => !nav.page[name] || !keywords[name],
+    ),
+    [],
+  );
+});
+
+it('has a target for every link and picture', () => {
+  const links = pages.flatMap(([path, html]) =>
+    [...html.matchAll(/ (?:href|src)="(?!https?:|mailto:)([^"]*)"/g)].map(([, url = '']) => ({
+      path,
+      url: url.startsWith('#') ? `/${path}${url}` : url,
+    })),
+  );
+  assert.ok(links.some(({ url }) => url.endsWith('.png')) && links.length > 1_000);
+  assert.deepEqual(
+    links.filter(({ url }) => !OUTSIDE_MANUAL.includes(url) && !exists(url)),
+    [],
+  );
+});
+
+it('contains nothing that the Content Security Policy would block, and no script files', () => {
+  for (const [path, html] of pages)
+    assert.doesNotMatch(html, /<style|<script>|<[^>]* (?:style|on\w+)=|src="http/, path);
+  assert.deepEqual(
+    [...files.keys()].filter((path) => !/\.(html|css|png|txt)$/.test(path)),
+    [],
+  );
+});
