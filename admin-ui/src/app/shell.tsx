@@ -18,6 +18,7 @@ import { timeZone } from '../components/time-zone.ts';
 import { toastError } from '../components/toast.tsx';
 import { FirstPage, Menu, PageTabs } from './menu.tsx';
 import { helpUrl } from './navigation.ts';
+import { SearchButton } from './search-button.tsx';
 import { useCurrentPage, useIsOffered, useMenu } from './use-navigation.ts';
 
 const HEADER_PARTS = { tabs: <PageTabs />, help: <HelpLink /> };
@@ -56,6 +57,7 @@ export function Shell({ children }: { children: ReactNode }) {
             <Logo />
             <Burger opened={opened} onClick={close} aria-label={t('close')} size="sm" hiddenFrom="sm" />
           </Group>
+          <SearchButton onOpen={close} />
           <div className="sg-menu">
             <Menu onChosen={close} />
           </div>

@@ -15,6 +15,7 @@ export const FOCUS_FAULT = `(() => {
     const style = one && getComputedStyle(one);
     return style && style.outlineStyle !== 'none' && style.opacity !== '0' && one.getBoundingClientRect().width > 1;
   });
+  if (!ringed && focused.matches('h1[tabindex="-1"]')) return ''; // Not a control, and not a Tab stop.
   if (!ringed) return name + ' has no ring';
   const [box] = ringed.getClientRects();
   const reach = parseFloat(getComputedStyle(ringed).outlineOffset) + 1;

@@ -42,7 +42,7 @@ describe('the key servers page', () => {
   it("shows each server's keys for an address, and imports one", async () => {
     await page.goto(`${web.url}/certificates/servers`);
     await page.getByLabel('Email address').fill('petra@partner.example');
-    await page.getByRole('button', { name: 'Search' }).click();
+    await page.getByRole('main').getByRole('button', { name: 'Search' }).click();
     await page.getByText('No result: no answer within 10000 ms').waitFor();
     await stage.accessible('keys found');
     await stage.shot('keys found');

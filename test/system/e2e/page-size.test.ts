@@ -1,4 +1,8 @@
-/** What the browser fetches for the admin UI, and what happens if a file is gone. */
+/**
+ * What the browser fetches for the admin UI, and what happens if a file is gone.
+ *
+ * @story
+ */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
@@ -42,7 +46,8 @@ async function fetchedBy(visit: () => Promise<unknown>): Promise<{ bytes: number
   return { bytes: sizes.reduce((sum, size) => sum + size), files: files.join('\n') };
 }
 
-const setLanguage = (language: string) => page.evaluate(`localStorage.setItem('sealgate-language', '${language}')`);
+const setLanguage = (language: string) =>
+  page.evaluate(`localStorage.setItem('sealgate-language', '${language}')`);
 
 it('needs at most 250 KB from the sign-in page to the overview, in each language', async (t) => {
   for (const language of ['en', 'nl', 'de']) {

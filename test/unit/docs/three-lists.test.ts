@@ -14,6 +14,7 @@ type Exceptions = Readonly<Record<string, string>>;
 
 const WITHOUT_COMMAND: Exceptions = {
   'the command line has no session': 'session.*',
+  'it only counts what other commands list': 'status.counters',
   'the editor of the page turns its fields into YAML': 'policy.sourceOf',
   'the command finds the same answer by itself, also without a running page':
     'queue.explainRoute audit.difference',

@@ -1,0 +1,153 @@
+/** What the global search finds. Each source is searched only if the operator may see it. */
+import { useDebouncedValue } from '@mantine/hooks';
+import { useQueries } from '@tanstack/react-query';
+import type { LinkProps } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import { api } from '../api/client.ts';
+import { useCan } from '../auth/use-session.ts';
+import { addressLink, domainLink } from '../components/address-link.tsx';
+import { formatDateTime } from '../components/format.tsx';
+import { MENU, PAGES } from './navigation.ts';
+import { bestMatches } from './search-match.ts';
+import { linkTo, useIsOffered } from './use-navigation.ts';
+
+const DEBOUNCE_MS = 200;
+const GROUP_ROWS = 5;
+const LOOKUP_CHARS_MIN = 2;
+const ADDRESS = /^[^\s@<>]+@[^\s@<>]+\.[^\s@<>]+$/;
+const DOMAIN = /^@?((?:[\p{L}\d-]+\.)+\p{L}{2,})$/u;
+const ID = /^(?=.*[\d<])\S{8,}$/;
+
+export interface SearchResult {
+  readonly label: string;
+  readonly detail?: string | undefined;
+  readonly link: LinkProps;
+}
+
+/** The heading is `globalSearch.group.<name>`. */
+export interface ResultGroup {
+  readonly name: string;
+  readonly results: readonly SearchResult[];
+}
+
+interface Lookup {
+  readonly name: string;
+  readonly needs: string;
+  applies?(search: string): boolean;
+  find(search: string): Promise<SearchResult[]>;
+}
+
+const LOOKUPS: readonly Lookup[] = [
+  {
+    name: 'users',
+    needs: 'people.search',
+    async find(search) {
+      const { rows } = await api.people.search.query({ search, pageRows: GROUP_ROWS });
+      return rows.map(({ address, name }) => ({ label: address, detail: name, link: addressLink(address) }));
+    },
+  },
+  {
+    name: 'externalUsers',
+    needs: 'externalUsers.list',
+    async find(search) {
+      const { rows } = await api.externalUsers.list.query({ search, pageRows: GROUP_ROWS });
+      return rows.map(({ address }) => ({ label: address, link: addressLink(address) }));
+    },
+  },
+  {
+    name: 'domains',
+    needs: 'people.domains',
+    async find(search) {
+      const domains = await api.people.domains.query();
+      const all = domains.map(({ domain }) => ({
+        label: domain,
+        keywords: `@${domain}`,
+        link: domainLink(domain),
+      }));
+      return bestMatches(all, search).slice(0, GROUP_ROWS);
+    },
+  },
+  {
+    name: 'messages',
+    needs: 'mails.list',
+    // Any other text would start a search of all gateways at each key. The link to message tracking covers it.
+    applies: (search) => ID.test(search),
+    async find(search) {
+      const { rows } = await api.mails.list.query({ search, limit: GROUP_ROWS });
+      return rows.map(({ spoolId, sender, recipients, atMs }) => ({
+        label: `${sender || '<>'} → ${recipients.join(', ')}`,
+        detail: formatDateTime(atMs),
+        link: { to: '/mails/$spoolId', params: { spoolId } },
+      }));
+    },
+  },
+];
+
+function useLocalResults(search: string): { before: ResultGroup[]; after: ResultGroup } {
+  const { t } = useTranslation();
+  const can = useCan();
+  const pages = PAGES.filter(useIsOffered()).map((page) => {
+    const item = MENU.find((candidate) => candidate.pages.includes(page));
+    const place = item && t(item.pages.length > 1 ? item.label : `nav.group.${item.group}`);
+    const keywords = `${place ?? ''} ${t(`keywords.${page.name}`, '')}`;
+    return { label: t(`nav.page.${page.name}`), detail: place, keywords, link: linkTo(page) };
+  });
+  // Every address and domain has a page, even one that the gateway has only sent mail to.
+  const domain = DOMAIN.exec(search)?.[1];
+  const direct = ADDRESS.test(search)
+    ? [{ label: search, link: addressLink(search.toLowerCase()) }]
+    : domain
+      ? [{ label: domain, link: domainLink(domain.toLowerCase()) }]
+      : [];
+  const lists = [
+    { name: 'messages', needs: 'mails.list', to: '/mails' },
+    { name: 'certificates', needs: 'certificates.list', to: '/certificates' },
+    { name: 'auditLog', needs: 'audit.events', to: '/log' },
+  ] as const;
+  return {
+    before: [
+      { name: 'pages', results: bestMatches(pages, search).slice(0, GROUP_ROWS) },
+      { name: 'direct', results: direct },
+    ],
+    after: {
+      name: 'lists',
+      results: lists
+        .filter(({ needs }) => can(needs))
+        .map(({ name, to }) => ({
+          label: t(`globalSearch.in.${name}`, { search }),
+          link: { to, search: { search } },
+        })),
+    },
+  };
+}
+
+/** `failed` names the groups that could not be searched. */
+export function useSearchResults(search: string): {
+  groups: ResultGroup[];
+  failed: string[];
+  isLoading: boolean;
+} {
+  const can = useCan();
+  const { before, after } = useLocalResults(search);
+  const [debounced] = useDebouncedValue(search, DEBOUNCE_MS);
+  const lookups = LOOKUPS.filter(
+    ({ needs, applies }) => search.length >= LOOKUP_CHARS_MIN && can(needs) && (applies?.(search) ?? true),
+  );
+  const queries = useQueries({
+    queries: lookups.map(({ name, find }) => ({
+      queryKey: ['search', name, search],
+      queryFn: () => find(search),
+      enabled: debounced === search,
+    })),
+  });
+  const found = lookups.map(({ name }, index) => ({ name, results: queries[index]?.data ?? [] }));
+  // A user or domain that was found appears under its own heading.
+  const isFound = ({ label }: SearchResult): boolean =>
+    found.some(({ results }) => results.some((other) => other.label === label.toLowerCase()));
+  const local = before.filter(({ name, results }) => name !== 'direct' || !results.some(isFound));
+  return {
+    groups: search === '' ? [] : [...local, ...found, after].filter(({ results }) => results.length > 0),
+    failed: lookups.filter((_, index) => queries[index]?.isError).map(({ name }) => name),
+    isLoading: queries.some(({ isPending }) => isPending),
+  };
+}

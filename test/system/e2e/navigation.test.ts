@@ -1,0 +1,158 @@
+/**
+ * The frame of the admin UI in a real browser: menu, page header, global search and help.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, it } from 'node:test';
+import type { Locator, Page } from 'playwright-core';
+import { accessible, fitsWidth, OFFERED } from '../../support/e2e/look.ts';
+import { MAIL_ID } from '../../support/node/admin/server/trace-fixture.ts';
+import { type PageStage, PHONE, pageStage } from './page-stage.ts';
+import { forbiddenCalls, navigate, settled, watchCalls } from './routes.ts';
+
+const HEADER_PX_MAX = 100;
+
+let stage: PageStage;
+let page: Page;
+before(async () => {
+  stage = await pageStage();
+  ({ page } = stage);
+  await watchCalls(page);
+  await stage.signIn();
+});
+after(() => stage?.dispose());
+
+const link = (name: string): Locator => page.getByRole('link', { name, exact: true });
+const group = (name: string): Locator => page.getByRole('listbox').getByRole('group', { name, exact: true });
+
+async function search(text: string): Promise<void> {
+  const field = page.getByRole('dialog').getByRole('combobox');
+  if (!(await field.isVisible())) await page.keyboard.press('Control+k');
+  await field.fill(text);
+  await page
+    .getByRole('dialog')
+    .getByRole('status')
+    .getByText(/\d results?$/)
+    .waitFor();
+}
+
+it('shows the whole menu in a window 900 pixels high, with counters', async () => {
+  await navigate(page, '/approvals');
+  assert.equal(
+    await page.evaluate(
+      `((menu) => menu.scrollHeight - menu.clientHeight)(document.querySelector('.sg-menu'))`,
+    ),
+    0,
+  );
+  assert.equal(await page.locator('.sg-menu-group').count(), 5);
+  assert.equal(await link('Approvals').getAttribute('title'), 'Pending requests: 1');
+  assert.equal(await link('Approvals').locator('.sg-counter').getAttribute('data-count'), '1');
+  assert.deepEqual(await page.locator('.sg-nav[aria-current=page]').allTextContents(), ['Approvals']);
+});
+
+it('keeps the title, the tabs and the content in place between sibling pages', async () => {
+  await page.setViewportSize({ width: 1440, height: 900 });
+  for (const item of await page.evaluate<string[]>(
+    `[...document.querySelectorAll('a.sg-nav')].map((one) => one.pathname)`,
+  )) {
+    await navigate(page, item);
+    const boxes = new Set<string>();
+    for (const tab of await page.locator('a.sg-tab').all()) {
+      await tab.click();
+      await settled(page);
+      const [header, tabs, title] = await Promise.all(
+        ['.sg-header', '.sg-tabs', 'h1'].map((part) => page.locator(part).boundingBox()),
+      );
+      assert.ok(header!.height <= HEADER_PX_MAX, `${page.url()}: ${header!.height} px`);
+      boxes.add(JSON.stringify([header!.height, tabs!.y, title!.y]));
+    }
+    assert.ok(boxes.size <= 1, `${item}: ${[...boxes]}`);
+  }
+  assert.ok((await page.evaluate<string[]>(OFFERED)).includes('/log/history'));
+});
+
+it('draws no box around the heading after keyboard use, and labels an empty file picker', async () => {
+  await link('Operators').press('Enter');
+  const heading = page.locator('h1:focus-visible', { hasText: 'Operators' });
+  await heading.waitFor();
+  assert.equal(await page.evaluate('getComputedStyle(document.activeElement).outlineStyle'), 'none');
+  await navigate(page, '/certificates/import');
+  await page.getByText('Choose a file…').first().waitFor();
+  await stage.shot('file picker');
+});
+
+it('finds a page by a synonym, and opens it by keyboard', async () => {
+  await search('blacklist');
+  await page.keyboard.press('ArrowUp');
+  await page.getByRole('option', { selected: true, name: 'in the audit log' }).waitFor();
+  await page.keyboard.press('ArrowDown');
+  await page.keyboard.press('Enter');
+  await page.locator('h1:focus', { hasText: 'Connection rules' }).waitFor();
+});
+
+it('finds a user by part of an address, and a message by its ID', async () => {
+  await search('anna');
+  await stage.check('search');
+  await stage.readableInDark('search');
+  await group('Users').getByRole('option', { name: 'anna@example.org' }).click();
+  await page.waitForURL(/\/people\/anna/);
+  await search('example.org');
+  await group('Domains').getByRole('option', { name: 'example.org', exact: true }).waitFor();
+  await search(MAIL_ID);
+  await group('Messages').getByRole('option').click();
+  await page.getByText('Greylisted').first().waitFor();
+});
+
+it('says which results are missing if a search fails', async () => {
+  await navigate(page, '/approvals');
+  await page.route('**/trpc/*externalUsers.list*', (route) => route.abort());
+  await search('petra');
+  await page.getByText(/Could not search: .*External users/).waitFor();
+  await page.unrouteAll();
+  await page.keyboard.press('Escape');
+});
+
+it('opens the section of the manual, which is readable in dark mode and on a phone', async () => {
+  await navigate(page, '/operators/roles');
+  const [manual] = await Promise.all([page.context().waitForEvent('page'), link('Help').click()]);
+  const errors: string[] = [];
+  manual.on('console', (message) => errors.push(message.text()));
+  assert.equal(await manual.locator(':target').textContent(), 'Custom roles');
+  await manual.goto(`${stage.web.url}/manual`);
+  await manual.getByRole('link', { name: 'Clustering', exact: true }).click();
+  await manual.waitForURL(/clustering/);
+  assert.ok(
+    await manual.evaluate(
+      'document.images.length > 0 && [...document.images].every((one) => one.naturalWidth > 0)',
+    ),
+  );
+  await accessible(manual, 'manual');
+  await manual.evaluate(`localStorage.setItem('sealgate-colour-scheme', 'dark')`);
+  await manual.reload();
+  assert.equal(await manual.evaluate('getComputedStyle(document.documentElement).colorScheme'), 'dark');
+  await accessible(manual, 'manual, dark', { only: ['color-contrast'] });
+  await manual.evaluate(`localStorage.removeItem('sealgate-colour-scheme')`);
+  await manual.setViewportSize(PHONE);
+  await fitsWidth(manual, 'manual');
+  await manual.close();
+  assert.deepEqual(errors, []);
+});
+
+it('searches only what the role may see', async () => {
+  const { operators } = stage.web.state;
+  operators.set('admin', { ...operators.get('admin')!, roles: ['policy-operator'] });
+  await page.goto(`${stage.web.url}/rules`);
+  await page.getByRole('button', { name: 'Search' }).first().click();
+  await page.getByRole('dialog').waitFor();
+  for (const text of ['backup', 'smarthost', 'anna']) {
+    await search(text);
+    const options = await page.getByRole('listbox').getByRole('option').allTextContents();
+    assert.deepEqual(
+      options.map((option) => option.trim()),
+      [`“${text}” in message tracking`],
+    );
+  }
+  assert.deepEqual(await forbiddenCalls(page), []);
+  assert.deepEqual(stage.complaints, []);
+});
