@@ -7,8 +7,10 @@ import {
   stampsDecider,
 } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { BACKUP_PLAN_STREAM, backupPlanDecider, targetLocation } from '#domain/admin/backup/backup-plan.ts';
+import { CHECKLIST_STREAM, checklistDecider } from '#domain/admin/setup/checklist.ts';
 import { settingsDecider } from '#domain/admin/setup/settings-record.ts';
 import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
+import { MONTHLY_REPORT_STREAM, monthlyReportDecider } from '#domain/admin/system/monthly-report.ts';
 import {
   SHARED_CERTIFICATES_STREAM,
   type SharedServer,
@@ -101,6 +103,8 @@ const SETTINGS: readonly Setting[] = [
   })),
   setting(KEY_RESIDENCE_STREAM, keyResidenceDecider, (residence) => ({ ...residence })),
   setting(HELD_DIGEST_STREAM, heldDigestDecider, ({ settings }) => settings && { ...settings }),
+  setting(MONTHLY_REPORT_STREAM, monthlyReportDecider, ({ to }) => (to.length > 0 ? { to } : null)),
+  setting(CHECKLIST_STREAM, checklistDecider, (dismissed) => (dismissed.length > 0 ? { dismissed } : null)),
   setting(STAMP_POLICY_STREAM, stampPolicyDecider, (everyMinutes) => ({ everyMinutes })),
   setting(STAMPS_STREAM, stampsDecider, ({ last, failure }) => ({
     stampedUntil: last?.position ?? null,

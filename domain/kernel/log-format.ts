@@ -87,6 +87,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'DiscoveryConfigured DomainKeyPublished DomainKeyPublicationWithdrawn DomainKeyDiscovered DomainKeyUpdated ' +
       'DomainKeyWithdrawn DomainKeyChangePending DomainKeyChangeApproved DomainKeyChangeRejected DomainKeyForgotten ' +
       'FailoverDrillFinished ' +
+      'ChecklistItemDismissed ChecklistItemRestored ReportRecipientsSet MonthlyReportSent ' +
       'PublicRootsConfigured PublicRootsUpdated PublicRootTrusted PublicRootDistrusted ' +
       'PdfPasswordSet:3 ' +
       'FirstUseChosen KeyTrustedOnFirstUse ' +

@@ -7,6 +7,7 @@
  */
 
 import { Buffer } from 'node:buffer';
+import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import {
   addressField,
   dateText,
@@ -25,6 +26,8 @@ import { referenceFields } from './dsn.ts';
 /** Stripped from external mail, like all `X-Sealgate` fields. */
 export const NOTICE_HEADER = 'X-Sealgate-Notice';
 
+const BOUNDARY = '=_notice'; // `=_` occurs in neither quoted-printable nor base64.
+
 interface NoticeFacts {
   readonly from: string;
   readonly fromName?: string;
@@ -40,6 +43,8 @@ interface NoticeFacts {
   readonly original?: Header | null;
   /** A token by which the gateway recognises its own notice. */
   readonly mark?: string;
+  /** An attachment. The name must be ASCII without quotes. */
+  readonly csv?: { readonly name: string; readonly text: string } | undefined;
 }
 
 /** Throws `HeaderFieldRefused` when a field holds a line break or a control character. */
@@ -56,11 +61,27 @@ export function buildNotice(facts: NoticeFacts): Uint8Array[] {
     structuredField('Auto-Submitted', facts.kind),
     ...(facts.mark === undefined ? [] : [structuredField(NOTICE_HEADER, facts.mark)]),
     structuredField('MIME-Version', '1.0'),
+  ]);
+  const textFields = Buffer.concat([
     structuredField('Content-Type', 'text/plain; charset=utf-8'),
     structuredField('Content-Transfer-Encoding', 'quoted-printable'),
   ]);
   const text = utf8Bytes(`${facts.text.replace(/\r?\n|\r/g, '\r\n').trimEnd()}\r\n`);
-  return [...entityPieces(fields, encodeQuotedPrintable([text]))];
+  const body = encodeQuotedPrintable([text]);
+  if (!facts.csv) return [...entityPieces(Buffer.concat([fields, textFields]), body)];
+  const fileFields = Buffer.concat([
+    structuredField('Content-Type', 'text/csv; charset=utf-8'),
+    structuredField('Content-Disposition', `attachment; filename="${facts.csv.name}"`),
+    structuredField('Content-Transfer-Encoding', 'base64'),
+  ]);
+  const multipart = structuredField('Content-Type', `multipart/mixed; boundary="${BOUNDARY}"`);
+  return [
+    ...entityPieces(Buffer.concat([fields, multipart]), [utf8Bytes(`--${BOUNDARY}\r\n`)]),
+    ...entityPieces(textFields, body),
+    utf8Bytes(`\r\n--${BOUNDARY}\r\n`),
+    ...entityPieces(fileFields, encodeBase64([utf8Bytes(facts.csv.text)])),
+    utf8Bytes(`--${BOUNDARY}--\r\n`),
+  ];
 }
 
 /** Whether an automatic reply is allowed (RFC 3834 §2): not to automatic messages, list mail or bounces. */

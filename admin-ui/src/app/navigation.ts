@@ -8,6 +8,7 @@ import {
   IconBell,
   IconBook2,
   IconCertificate,
+  IconChartBar,
   IconChecks,
   IconClock,
   IconFileText,
@@ -87,6 +88,7 @@ export const MENU: readonly MenuItem[] = [
   single('mail', IconMail, 'messages', '/mails', 'mails.list', 'guides/operating#message-tracking'),
   single('mail', IconMailPause, 'quarantine', '/mails/held', 'queue.heldEverywhere', 'guides/operating#queue-and-quarantine', { counter: 'quarantined' }),
   single('mail', IconClock, 'queue', '/mail-flow/queue', 'queue.queuedEverywhere', 'guides/operating#queue-and-quarantine', { counter: 'queued' }),
+  single('mail', IconChartBar, 'reports', '/reports', 'reports.monthly', 'operations/monitoring#monthly-report', { needsInPast: ['reports.recipients'] }),
   single('mail', IconInbox, 'mailbox', '/mailbox', 'mailbox.list', 'install/first-run', { isDemoOnly: true }),
 
   single('encryption', IconListDetails, 'policy', '/rules', 'policy.state', 'guides/rules'),

@@ -123,6 +123,12 @@ const erasure = createRoute({
   validateSearch: textParams('address'),
   component: lazy(() => import('../pages/users/erasure-page.tsx'), 'ErasurePage'),
 });
+const reports = createRoute({
+  getParentRoute: () => root,
+  path: '/reports',
+  validateSearch: scalarParams('month', 'by', 'organisation'),
+  component: lazy(() => import('../pages/reports/reports-page.tsx'), 'ReportsPage'),
+});
 const logHistory = createRoute({
   getParentRoute: () => root,
   path: '/log/history',
@@ -243,6 +249,7 @@ export const router = createRouter({
     queue,
     page('/system/settings', () => import('../pages/system/settings/settings-page.tsx'), 'SettingsPage'),
     systemSetup,
+    reports,
     page('/mail-flow/cloud', () => import('../pages/mail-flow/cloud/cloud-page.tsx'), 'CloudPage'),
     page(
       '/mail-flow/cloud/$name',

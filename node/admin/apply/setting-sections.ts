@@ -162,6 +162,16 @@ const heldDigest = setting({
     api.queue.setDigest.mutate({ settings, reason } as Input<'queue.setDigest'>),
 });
 
+const reportRecipients = setting({
+  name: 'reportRecipients',
+  schema: inputSchema('reports.setRecipients', 'to'),
+  current: (api) => api.reports.recipients.query(),
+  check(to, context, path) {
+    for (const address of to) ownDomain(context, address.slice(address.indexOf('@') + 1), path);
+  },
+  set: (api, to, reason) => api.reports.setRecipients.mutate({ to: [...to], reason }),
+});
+
 const ownerNotices = setting({
   name: 'ownerNotices',
   schema: z.boolean(),
@@ -279,6 +289,7 @@ export const SETTING_SECTIONS: readonly Section[] = [
   publicRoots,
   mailChecks,
   heldDigest,
+  reportRecipients,
   ownerNotices,
   trustOnFirstUse,
   seatLimit,

@@ -49,6 +49,8 @@ function excludedPaths(layout: Layout): ReadonlySet<string> {
     layout.etcd,
     // Can be rebuilt.
     ...[join(root, 'cache'), join(root, 'models'), join(web, 'trace-index'), join(web, 'trace-copies')],
+    // A database that cannot be copied while it is open. It is rebuilt as far back as the trace journals reach.
+    join(web, 'report-counts'),
     // Messages that are not yet accepted, or already finished.
     ...[layout.spoolIncoming, layout.spoolSpare, layout.scratch, layout.queueIncoming, layout.queueSpare],
     ...[layout.webmailIncoming, layout.webmailSpare, layout.portalIncoming, layout.portalSpare],

@@ -37,6 +37,18 @@ export const TOPIC_GROUPS: Readonly<Record<string, Readonly<Record<string, Topic
       example: 'stats --range 7d',
       load: () => import('./commands/monitoring.ts'),
     },
+    report: {
+      summary: 'Monthly encryption report',
+      default: 'show',
+      example: 'report --month 2026-11 --csv november.csv',
+      load: () => import('./commands/reports.ts'),
+    },
+    checklist: {
+      summary: 'Go-live checklist',
+      default: 'show',
+      example: 'checklist dismiss failover --reason "single gateway by design"',
+      load: () => import('./commands/reports.ts'),
+    },
     queue: {
       summary: 'Messages awaiting delivery',
       default: 'list',

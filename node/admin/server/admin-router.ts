@@ -20,6 +20,8 @@ import { messagesRouter } from '#node/admin/features/mail/messages/messages-rout
 import { queueRouter } from '#node/admin/features/mail/queue/queue-router.ts';
 import { tlsOutRouter } from '#node/admin/features/mail/tls-out/tls-out-router.ts';
 import { alertsRouter } from '#node/admin/features/monitoring/alerts/alerts-router.ts';
+import { checklistRouter } from '#node/admin/features/monitoring/checklist/checklist-router.ts';
+import { reportsRouter } from '#node/admin/features/monitoring/reports/reports-router.ts';
 import { statusRouter } from '#node/admin/features/monitoring/status/status-router.ts';
 import { pdfRouter } from '#node/admin/features/partners/pdf/pdf-router.ts';
 import { webmailRouter } from '#node/admin/features/partners/webmail/webmail-router.ts';
@@ -65,6 +67,8 @@ export const adminRouter = router({
   signIn: signInRouter,
   status: statusRouter,
   alarms: alertsRouter,
+  checklist: checklistRouter,
+  reports: reportsRouter,
   mails: messagesRouter,
   queue: queueRouter,
   tlsOut: tlsOutRouter,

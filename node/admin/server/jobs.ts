@@ -4,6 +4,7 @@ import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import { recordWaitingDisclosures } from '#node/admin/audit/record-disclosure.ts';
 import { checkpointStampJob } from '#node/admin/features/audit/checkpoint-stamps/stamp-checkpoints.ts';
 import { digestJob } from '#node/admin/features/mail/queue/quarantine-digest.ts';
+import { monthlyReportJob } from '#node/admin/features/monitoring/reports/report-email.ts';
 import { publicationUpdater } from '#node/admin/features/pki/discovery/publish-statement.ts';
 import { hsmHandlesJob } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { publishDue } from '#node/admin/features/policy/rules/policy-service.ts';
@@ -79,6 +80,13 @@ export function adminJobs(
       runAtStart: true,
       detached: true,
       run: digestJob(deps),
+    },
+    {
+      name: 'send the monthly report',
+      intervalMs: 5 * MINUTE_MS,
+      runAtStart: true,
+      detached: true,
+      run: monthlyReportJob(deps, leader('monthly-report')),
     },
     {
       name: 'start scheduled backups',

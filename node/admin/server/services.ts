@@ -38,6 +38,9 @@ import type { QueueService } from '#node/admin/features/mail/queue/queue-types.t
 import { tlsOutService } from '#node/admin/features/mail/tls-out/tls-out-service.ts';
 import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
 import { alertsService, channelAlerts } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import { goLiveChecklist } from '#node/admin/features/monitoring/checklist/checklist-service.ts';
+import type { LocalReports } from '#node/admin/features/monitoring/reports/local-reports.ts';
+import { reportsService } from '#node/admin/features/monitoring/reports/reports-service.ts';
 import { statusService } from '#node/admin/features/monitoring/status/status-service.ts';
 import { pdfService } from '#node/admin/features/partners/pdf/pdf-service.ts';
 import { webmailService } from '#node/admin/features/partners/webmail/webmail-service.ts';
@@ -130,6 +133,7 @@ export interface ServerDeps extends ServiceDeps {
   readonly backups: BackupRunner;
   readonly reader: ReturnType<typeof recordReader>;
   readonly queryGateways: QueryGateways;
+  readonly localReports: LocalReports;
   readonly queue: Omit<QueueService, keyof DigestService>;
   readonly readings: ReturnType<typeof readings>;
 }
@@ -191,9 +195,16 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   const upgrading = upgrades(deps, status, installerAt(process.env.SEALGATE_UPGRADE_SOCKET));
   const settingsEntries = settingsService(deps, applier, sharedSettings);
   const drill = failoverDrill(deps, status, tls.service.list);
+  const checklist = goLiveChecklist({
+    ...deps,
+    servers: tls.service.list,
+    latestDrill: drill.service.status,
+  });
   const services = {
     status,
     alarms: alertsService(deps),
+    checklist: checklist.service,
+    reports: reportsService(deps),
     certificates: certificatesService({ ...deps, validator, authority }),
     imports: importsService(deps),
     approvals: approvalsService(deps, access),
@@ -251,6 +262,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   return {
     services,
     trace,
+    checklist,
     drill,
     upgrading,
     tls,

@@ -13,11 +13,14 @@ import { localQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import { handleAlertEmailRequest } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
 import { leadsAlerts } from '#node/admin/features/monitoring/alerts/alert-leader.ts';
 import { alertsJob, createAlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
+import { localReports, reportRequestSchema } from '#node/admin/features/monitoring/reports/local-reports.ts';
+import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
 import { localRecords, recordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { endpointsHandler } from '#node/admin/features/system/endpoints/known-gateways.ts';
 import { addressKeeper } from '#node/admin/features/system/service-address/address-keeper.ts';
 import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
+import { requestHandler } from '#node/admin/server/api/gateway-requests.ts';
 import { otherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { clusterClient } from '#node/cluster/administration/client.ts';
@@ -30,6 +33,7 @@ import { servePublicKeys } from '#node/partners/key-server/backend/server.ts';
 import { type Publications, publicationAt } from '#node/partners/key-server/serve-publications.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import { validateClient } from '#node/pki/revocation/client.ts';
+import { timeZoneOf } from '#node/platform/config/time-zone.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
@@ -71,15 +75,12 @@ export const start: StartProcess = async (context) => {
   );
   const deps: ServiceDeps = { ...context, ledger, keys, models, feed, nowMs };
   const reader = shutdown.add(recordReader(layout));
-  const traces = shutdown.add(
-    await localTraces(
-      layout,
-      log,
-      localRecords(reader, models),
-      (address) => models.people.domainOf(address) !== null,
-      settings.protect.tracesKeptDays,
-    ),
-  );
+  const isOurs = (address: string): boolean => models.people.domainOf(address) !== null;
+  const keptDays = settings.protect.tracesKeptDays;
+  const timeZone = timeZoneOf(settings);
+  const traces = shutdown.add(await localTraces(layout, log, localRecords(reader, models), isOurs, keptDays));
+  const tally = shutdown.add(await openReportTally(layout, log, { isOurs, timeZone, keptDays }));
+  const ownReports = localReports(tally, (address) => models.people.organisationOf(address));
   const gateways = shutdown.add(otherGateways(cluster));
   const queryGateways = gatewayQuerier(traces, others, gateways);
   shutdown.add(await serveDeliveries(layout, queryGateways, log));
@@ -104,12 +105,13 @@ export const start: StartProcess = async (context) => {
     journal,
     reader,
     queryGateways,
+    localReports: ownReports,
     queue,
     archive: quarantine,
   };
-  const { services, trace, drill, upgrading, tls, sharedSettings, publicRoots, within } = shutdown.add(
-    createServices(sources, ACCESS_RULES),
-  );
+  const { services, trace, checklist, drill, upgrading, tls, sharedSettings, publicRoots, within } =
+    shutdown.add(createServices(sources, ACCESS_RULES));
+  const answerReports = requestHandler(reportRequestSchema, ownReports);
   const answerEndpoints = endpointsHandler(context);
   shutdown.add(
     await serveTraces(
@@ -125,6 +127,8 @@ export const start: StartProcess = async (context) => {
         address.answer(request) ??
         handleAlertEmailRequest(mailDeps, request) ??
         drill.answer(request) ??
+        checklist.answer(request) ??
+        answerReports(request) ??
         serveQueueRequest(ownQueue, request),
       log,
     ),

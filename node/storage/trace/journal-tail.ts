@@ -54,6 +54,14 @@ function openAll(folder: string, name: string): OpenFile[] {
   });
 }
 
+/** Whether the checkpoint's file no longer exists, so that lines may have been lost. */
+export function isRotatedAway(folder: string, name: string, checkpoint?: TailCheckpoint): boolean {
+  if (!checkpoint) return false;
+  const files = openAll(folder, name);
+  for (const { fd } of files) closeSync(fd);
+  return files.every(({ inode }) => inode !== checkpoint.inode);
+}
+
 /** Yields the new lines in pieces, oldest first. File system errors are thrown. */
 export function* newLines(
   folder: string,

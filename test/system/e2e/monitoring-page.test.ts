@@ -1,5 +1,5 @@
 /**
- * The charts on the overview, and the alert channels, in a real browser.
+ * The traffic charts and the alert channels, in a real browser.
  *
  * @story
  */
@@ -8,50 +8,30 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
-
-const WAYS = [
-  'smime encrypted',
-  'smime encrypted',
-  'openpgp encrypted',
-  'pdf',
-  'webmail',
-  'smime signed',
-  'clear',
-];
 
 let stage: PageStage;
 let page: Page;
 before(async () => {
   stage = await pageStage();
   ({ page } = stage);
-  // Seventy messages over the last twenty hours, and seven from three days ago.
-  const hours = [...Array.from({ length: 70 }, (_, n) => (n * n) % 20), ...WAYS.map(() => 72)];
-  const lines = hours.map((ago, n) => {
-    const recipients = [
-      { recipient: 'bob@partner.example', end: 'delivered', copies: [{ protection: WAYS[n % WAYS.length] }] },
-    ];
-    return `${JSON.stringify({ atMs: Date.now() - ago * 3_600_000, event: 'decided', zone: 'inside', verdict: NO_PROTECTION, recipients })}\n`;
-  });
-  appendFileSync(join(stage.web.layout.trace, 'protect.jsonl'), lines.join(''));
+  // Seventy rejections over the last twenty hours, and seven from three days ago.
+  const hours = [...Array.from({ length: 70 }, (_, n) => (n * n) % 20), ...Array(7).fill(72)];
+  const lines = hours.map(
+    (ago) => `${JSON.stringify({ atMs: Date.now() - ago * 3_600_000, event: 'refused' })}\n`,
+  );
+  appendFileSync(join(stage.web.layout.trace, 'receive.jsonl'), lines.join(''));
   await stage.signIn();
 });
 after(() => stage?.dispose());
 
-it('charts protection over time, with keyboard access and a table view', async () => {
-  const plot = page.getByRole('region', { name: 'Protection of outgoing mail' });
-  await plot.getByText('S/MIME 20').waitFor();
-  await plot.getByRole('slider').press('Home');
-  await plot.getByText('S/MIME 0').waitFor();
-  await plot.getByText('Show as table').press('Enter');
-  await plot.getByRole('table').waitFor();
-  const cells = await plot.locator('tbody td:nth-of-type(1)').allTextContents();
-  assert.deepEqual([cells.length, cells.reduce((sum, cell) => sum + Number(cell), 0)], [24, 20]);
-  await stage.check('dashboard');
-  await page.getByText('7 days', { exact: true }).click();
-  await plot.getByText('S/MIME 22').waitFor();
+it('charts the traffic of the selected period', async () => {
+  await page.goto(`${stage.web.url}/reports`);
+  const plot = page.getByRole('region', { name: 'SMTP rejections' });
+  await plot.getByText('Rejected 77').waitFor();
+  await page.getByLabel('Period').selectOption('24h');
+  await plot.getByText('Rejected 70').waitFor();
 });
 
 it('adds, tests and removes a channel, and shows one that fails', async () => {
@@ -88,6 +68,6 @@ it('shows a certificate administrator expiring items but no mail, and is not hea
   await page.keyboard.press('Enter');
   await page.getByText('Not ready for mail').waitFor();
   await page.getByRole('heading', { name: 'Expiring within 30 days' }).waitFor();
-  assert.equal(await page.getByText('Mail statistics').count(), 0);
+  assert.equal(await page.getByText('Outgoing encrypted').count(), 0);
   assert.deepEqual(stage.complaints, []);
 });

@@ -27,6 +27,7 @@ const SHOWS: Readonly<Record<string, string>> = {
   '/mails': 'petra@partner.example',
   '/mails/held': 'Quarantined by rule “Boss reads it”',
   '/mails/$spoolId': 'Greylisted',
+  '/reports': 'old.example',
   '/approvals': 'Anna has a new laptop',
   '/certificates': 'petra@partner.example',
   '/certificates/$technology/$fingerprint': 'Partner Mail CA',

@@ -5,10 +5,11 @@
 import { Flex, Group, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { ClusterMember, MemberSummary } from '../../api/types.ts';
+import type { ClusterMember } from '../../api/types.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { formatNumber } from '../../components/format.tsx';
-import { Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
+import { Caption, LongText, RowTitle } from '../../components/text.tsx';
+import { PresenceBadge } from './cluster-state.tsx';
 
 interface MemberItemProps {
   readonly member: ClusterMember;
@@ -63,14 +64,6 @@ export function MemberItem({ member, members, onDrain, onRemove, onReplace, onSw
       </Stack>
     </Group>
   );
-}
-
-export function PresenceBadge({ member: { alive, refusal } }: { member: MemberSummary }) {
-  const { t } = useTranslation();
-  const running: [Tone, string] = refusal === null ? ['good', 'there'] : ['warn', 'refusing'];
-  const [tone, presence]: [Tone, string] =
-    alive === null ? ['none', 'unknown'] : alive ? running : ['bad', 'away'];
-  return <StatusBadge tone={tone}>{t(`presence.${presence}`)}</StatusBadge>;
 }
 
 function describeLog({ role, position, behind }: ClusterMember, t: TFunction): string[] {

@@ -19,24 +19,11 @@ import { BodyText, Fact, type Tone } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { AlertList } from '../system/alerts/alert-text.tsx';
 import type { ClusterDialog } from './cluster-dialogs.tsx';
+import { CONDITION_TONES, offlineNames } from './cluster-state.tsx';
 import { MemberItem } from './member-row.tsx';
 import { DrainProgress } from './operation-progress.tsx';
 import { ReplacementNotice } from './replacement-dialog.tsx';
 import { SwitchoverNotice } from './switchover.tsx';
-
-export const CONDITION_TONES: Readonly<Record<ClusterCondition, Tone>> = {
-  well: 'good',
-  alone: 'calm',
-  'gateway-gone': 'warn',
-  'witness-gone': 'warn',
-  'one-copy': 'warn',
-  'no-second-copy': 'bad',
-  'pair-apart': 'bad',
-  'no-majority': 'bad',
-  'cut-off': 'bad',
-  superseded: 'bad',
-  'changes-stopped': 'bad',
-};
 
 interface ConditionNoticeProps {
   readonly condition: ClusterCondition;
@@ -61,10 +48,6 @@ function ConditionNotice({ condition, members, reason }: ConditionNoticeProps) {
       </Stack>
     </Notice>
   );
-}
-
-export function offlineNames(members: readonly MemberSummary[]): string[] {
-  return members.filter(({ alive }) => alive === false).map(({ name }) => name);
 }
 
 interface MembersProps {

@@ -1,67 +1,79 @@
-/** The overview: health, alerts, key figures, processes and recent messages. */
+/** The overview: alerts, key figures, the go-live checklist, encryption over time, and the state of the gateway. */
 
-import { Button, Group, List, SimpleGrid, Stack } from '@mantine/core';
+import { Button, Group, List, Stack } from '@mantine/core';
 import { IconArrowRight } from '@tabler/icons-react';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { overviewQuery, useInsidePort } from '../../api/queries.ts';
-import type { GatewayStatus, Overview } from '../../api/types.ts';
+import type { Overview } from '../../api/types.ts';
 import { useCan, useSession } from '../../auth/use-session.ts';
 import { actionProps } from '../../components/buttons.tsx';
-import { formatBytes } from '../../components/format.tsx';
-import { Card, Figure, PageHeader, Surface } from '../../components/layout.tsx';
+import { PageHeader, Surface } from '../../components/layout.tsx';
 import { ButtonLink } from '../../components/links.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { type Period, PeriodSelect } from '../../components/period-select.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { BodyText, Caption, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
+import { BodyText } from '../../components/text.tsx';
 import { PendingCasNotice, PublicRootsNotice } from '../certificates/trust-notices.tsx';
 import { AlertLink, AlertList } from '../system/alerts/alert-text.tsx';
 import { BackupCard } from '../system/backup/backup-status.tsx';
 import { useSetup } from '../system/setup/use-setup.ts';
-import { FlowCard } from './flow-card.tsx';
-import { ClusterCard, ExpiringCard, RecentMessages } from './summary-cards.tsx';
+import { ChecklistCard } from './checklist-card.tsx';
+import { KeyFigures } from './key-figures.tsx';
+import { ProtectionCards } from './protection-cards.tsx';
+import { ClusterCard, ExpiringCard, GatewayCard } from './summary-cards.tsx';
+import './overview.css';
 
 const REFRESH_MS = 5_000;
+const SUMMARY_REFRESH_MS = 30_000;
 
 export function OverviewPage() {
   const { t } = useTranslation();
   const can = useCan();
   const session = useSession();
+  const [range, setRange] = useState<Period>('7d');
   const query = useQuery({ ...overviewQuery, refetchInterval: REFRESH_MS });
-  const hasLists = can('mails.list') || can('certificates.endings');
+  const hasSummary = can('reports.summary');
+  const summary = useQuery({
+    queryKey: ['reports', 'summary', range],
+    queryFn: () => api.reports.summary.query({ range }),
+    refetchInterval: SUMMARY_REFRESH_MS,
+    placeholderData: keepPreviousData,
+    enabled: hasSummary,
+  });
   return (
     <>
-      <PageHeader title={t('overview.title')} lead={t('overview.lead')} />
+      <PageHeader
+        title={t('overview.title')}
+        actions={hasSummary && <PeriodSelect value={range} onChange={setRange} />}
+      />
       <QueryResult query={query}>
         {(overview) => (
-          <Stack gap="lg">
-            <Health overview={overview} />
+          <Stack gap="md">
+            {!query.error && <Health overview={overview} />}
             <AlertList alarms={overview.alarms} />
             <PendingCasNotice />
             {can('publicRoots.configure') && <PublicRootsNotice offerOnly />}
             {session.mailbox && can('setup.carryOut') && <SetupOffer />}
             {session.mailbox && can('mailbox.list') && <FirstSteps />}
-            <Figures status={overview.status} />
-            {can('mails.flow') && <FlowCard />}
-            <SimpleGrid cols={{ base: 1, md: hasLists ? 2 : 1 }} spacing="lg" style={{ alignItems: 'start' }}>
-              {hasLists && (
-                <Stack gap="lg">
-                  {can('mails.list') && <RecentMessages />}
-                  {can('certificates.endings') && <ExpiringCard />}
-                </Stack>
+            <KeyFigures summary={summary} />
+            {can('checklist.list') && <ChecklistCard />}
+            {hasSummary && (
+              <QueryResult query={summary}>{(data) => <ProtectionCards summary={data} />}</QueryResult>
+            )}
+            <div className="sg-cards">
+              {can('certificates.endings') && <ExpiringCard />}
+              {can('backups.state') && <BackupCard />}
+              {overview.status.cluster && (
+                <ClusterCard
+                  cluster={overview.status.cluster}
+                  hasAlerts={overview.clusterAlarms.length > 0}
+                />
               )}
-              <Stack gap="lg">
-                {overview.status.cluster && (
-                  <ClusterCard
-                    cluster={overview.status.cluster}
-                    hasAlerts={overview.clusterAlarms.length > 0}
-                  />
-                )}
-                {can('backups.state') && <BackupCard />}
-                <ProcessList status={overview.status} />
-              </Stack>
-            </SimpleGrid>
+              <GatewayCard status={overview.status} />
+            </div>
           </Stack>
         )}
       </QueryResult>
@@ -69,27 +81,25 @@ export function OverviewPage() {
   );
 }
 
-function Health({ overview }: { overview: Overview }) {
+/** Active alerts have their own banners, each of which names its problem. */
+function Health({ overview: { status, alarms } }: { overview: Overview }) {
   const { t } = useTranslation();
-  const { status, alarms } = overview;
-  const worst = alarms.some((alert) => alert.severity === 'red')
-    ? 'bad'
-    : alarms.length > 0
-      ? 'warn'
-      : 'good';
-  const isReady = status.hasMailDomain || worst !== 'good';
+  const demo = status.tryOut ? t('overview.tryOut') : undefined;
+  if (status.hasMailDomain && alarms.length === 0)
+    return (
+      <Notice tone="good" title={t('overview.healthy')}>
+        {demo}
+      </Notice>
+    );
   return (
-    <Notice tone={isReady ? worst : 'warn'} title={t(`overview.health.${isReady ? worst : 'notReady'}`)}>
+    <>
+      {demo && <Notice tone="calm">{demo}</Notice>}
       {!status.hasMailDomain && (
-        <BodyText>
+        <Notice tone="warn" title={t('overview.notReady')}>
           {t('overview.noDomain')} <AlertLink page="/domains" />
-        </BodyText>
+        </Notice>
       )}
-      <Group gap="xs">
-        <BodyText>{t('overview.who', { node: status.node, version: status.version })}</BodyText>
-        {status.tryOut && <BodyText>{t('overview.tryOut')}</BodyText>}
-      </Group>
-    </Notice>
+    </>
   );
 }
 
@@ -112,64 +122,6 @@ function FirstSteps() {
         </ButtonLink>
       </Group>
     </Surface>
-  );
-}
-
-/** Four figures that show whether mail is flowing: log, spool, queue and free space. */
-function Figures({ status }: { status: GatewayStatus }) {
-  const { t } = useTranslation();
-  const { log, spool, queue } = status;
-  const writableState = spool.freeBytes < spool.freeBytesMin ? 'diskFull' : 'writable';
-  const logState =
-    log === null ? 'away' : log.damagedAt !== null ? 'damaged' : log.writable ? writableState : 'readOnly';
-  const logTone: Tone = logState === 'writable' ? 'good' : logState === 'readOnly' ? 'warn' : 'bad';
-  return (
-    <SimpleGrid cols={{ base: 2, lg: 4 }} spacing={{ base: 'sm', sm: 'lg' }}>
-      <Figure name={t('figure.log')} value={log === null ? '–' : Number(log.head)}>
-        <StatusBadge tone={logTone}>{t(`figure.logState.${logState}`)}</StatusBadge>
-      </Figure>
-      <Figure name={t('figure.spool')} value={spool.waiting}>
-        <StatusBadge tone={spool.held > 0 ? 'warn' : 'none'}>
-          {t('figure.held', { count: spool.held })}
-        </StatusBadge>
-      </Figure>
-      <Figure name={t('figure.queue')} value={queue.waiting}>
-        <StatusBadge tone={queue.deferred > 0 ? 'warn' : 'none'}>
-          {t('figure.deferred', { count: queue.deferred })}
-        </StatusBadge>
-      </Figure>
-      <Figure name={t('figure.free')} value={formatBytes(spool.freeBytes)}>
-        <StatusBadge tone="none">{t('figure.freeNote')}</StatusBadge>
-      </Figure>
-    </SimpleGrid>
-  );
-}
-
-const TONES = { ready: 'good', starting: 'warn', down: 'bad' } as const;
-
-function ProcessList({ status }: { status: GatewayStatus }) {
-  const { t } = useTranslation();
-  return (
-    <Card title={t('overview.processes')}>
-      {status.processes.map(({ name, state, detail }) => (
-        <Group key={name} justify="space-between" wrap="nowrap" align="flex-start" gap="md">
-          <div style={{ minWidth: 0 }}>
-            <RowTitle>{t(`process.${name}`)}</RowTitle>
-            <Caption long>{detail === '' ? t(`processDoes.${name}`) : detail}</Caption>
-          </div>
-          <StatusBadge tone={TONES[state]}>{t(`processState.${state}`)}</StatusBadge>
-        </Group>
-      ))}
-      <RowTitle mt="sm">{t('overview.listeners')}</RowTitle>
-      {status.listeners.map((listener) => (
-        <BodyText key={listener.name}>
-          <code>
-            {listener.address}:{listener.port}
-          </code>{' '}
-          {t(`zone.${listener.zone}`)}
-        </BodyText>
-      ))}
-    </Card>
   );
 }
 

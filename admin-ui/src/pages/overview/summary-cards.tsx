@@ -1,19 +1,16 @@
 /** Overview cards that summarise another page and link to it. */
 import { Group, Text } from '@mantine/core';
-import { IconMail } from '@tabler/icons-react';
-import { useQuery } from '@tanstack/react-query';
+import { queryOptions, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
-import type { ClusterSummary } from '../../api/types.ts';
+import type { ClusterSummary, GatewayStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { Card, EmptyList, Surface } from '../../components/layout.tsx';
+import { formatBytes, Time } from '../../components/format.tsx';
+import { Card } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { BodyText, StatusBadge } from '../../components/text.tsx';
-import { ExpiringItem } from '../certificates/expiring/expiring-row.tsx';
-import { PresenceBadge } from '../cluster/member-row.tsx';
-import { CONDITION_TONES, offlineNames } from '../cluster/members.tsx';
-import { MessageItem } from '../messages/message-row.tsx';
+import { BodyText, Caption, LongText, StatusBadge } from '../../components/text.tsx';
+import { CONDITION_TONES, offlineNames, PresenceBadge } from '../cluster/cluster-state.tsx';
 
 export function ClusterCard({
   cluster: { condition, members },
@@ -56,62 +53,71 @@ export function ClusterCard({
   );
 }
 
-const DAYS = 30;
-const EXPIRING_ROWS = 4;
-
 /** Items that expire within a month and that the gateway does not renew itself. */
+export const expiringQuery = queryOptions({
+  queryKey: ['certificates', 'endings', 'first'],
+  queryFn: () => api.certificates.endings.query({ days: 30, pageRows: 5, routine: false, renewal: 'manual' }),
+});
+
 export function ExpiringCard() {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['certificates', 'endings', 'first'],
-    queryFn: () => api.certificates.endings.query({ days: DAYS, pageRows: EXPIRING_ROWS, routine: false }),
-  });
+  const query = useQuery(expiringQuery);
   const all = (
     <TextLink size="sm" to="/certificates/ending">
       {t('overview.allEndings')}
     </TextLink>
   );
   return (
-    <Surface title={t('overview.endings')} aside={all} flush>
+    <Card title={t('overview.endings')} gap="xs">
       <QueryResult query={query}>
         {({ rows }) =>
           rows.length === 0 ? (
-            <BodyText p="md">{t('overview.nothingEnds')}</BodyText>
+            <BodyText>{t('overview.nothingEnds')}</BodyText>
           ) : (
-            rows.map((row) => <ExpiringItem key={`${row.what} ${row.id} ${row.name}`} row={row} />)
+            rows.map(({ what, id, name, endsAtMs }) => (
+              <Group key={`${what} ${id} ${name}`} justify="space-between" wrap="nowrap" align="flex-start">
+                <div>
+                  <LongText>{name}</LongText>
+                  <Caption>{t(`ending.what.${what}.name`)}</Caption>
+                </div>
+                <StatusBadge tone={endsAtMs < Date.now() ? 'bad' : 'warn'}>
+                  <Time atMs={endsAtMs} dateOnly />
+                </StatusBadge>
+              </Group>
+            ))
           )
         }
       </QueryResult>
-    </Surface>
+      {all}
+    </Card>
   );
 }
 
-const REFRESH_MS = 5_000;
-const RECENT_ROWS = 6; // Matches the height of the process list next to it.
-
-export function RecentMessages() {
+/** The gateway that serves the admin UI. */
+export function GatewayCard({ status }: { status: GatewayStatus }) {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['mails', 'last'],
-    queryFn: () => api.mails.list.query({ limit: RECENT_ROWS }),
-    refetchInterval: REFRESH_MS,
-  });
-  const all = (
-    <TextLink size="sm" to="/mails">
-      {t('overview.allMails')}
-    </TextLink>
-  );
+  const { node, version, processes, listeners, spool } = status;
+  const failing = processes.filter(({ state }) => state !== 'ready');
   return (
-    <Surface title={t('overview.lastMails')} aside={all} flush>
-      <QueryResult query={query}>
-        {({ rows }) =>
-          rows.length === 0 ? (
-            <EmptyList icon={IconMail} topic="mails.none" />
-          ) : (
-            rows.map((row) => <MessageItem key={row.spoolId} row={row} />)
-          )
-        }
-      </QueryResult>
-    </Surface>
+    <Card title={t('overview.gateway')} gap="xs">
+      <BodyText>{t('overview.who', { node, version })}</BodyText>
+      {failing.length === 0 && <StatusBadge tone="good">{t('overview.processesRunning')}</StatusBadge>}
+      {failing.map(({ name, state }) => (
+        <StatusBadge key={name} tone={state === 'down' ? 'bad' : 'warn'} wraps>
+          {t(`process.${name}`)} ({t(`processDoes.${name}`)}): {t(`processState.${state}`)}
+        </StatusBadge>
+      ))}
+      <StatusBadge tone={spool.freeBytes < spool.freeBytesMin ? 'bad' : 'good'} wraps>
+        {t('overview.freeSpace', { size: formatBytes(spool.freeBytes) })}
+      </StatusBadge>
+      {listeners.map(({ name, address, port, zone }) => (
+        <LongText key={name}>
+          <code>
+            {address}:{port}
+          </code>{' '}
+          {t(`zone.${zone}`)}
+        </LongText>
+      ))}
+    </Card>
   );
 }

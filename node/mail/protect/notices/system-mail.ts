@@ -103,12 +103,13 @@ export interface InternalNotice {
   readonly to: string;
   readonly subject: string;
   readonly lines: readonly string[];
+  readonly csv?: { readonly name: string; readonly text: string };
 }
 
 /** Sends an expiry notice to an internal recipient. */
 export async function sendInternalNotice(
   { settings, layout, models, nowMs }: ExpiryDeps & { readonly nowMs: () => number },
-  { to, subject, lines }: InternalNotice,
+  { to, subject, lines, csv }: InternalNotice,
 ): Promise<void> {
   const atMs = nowMs();
   await systemMailWriter({ layout, hostname: settings.hostname, nowMs })({
@@ -123,6 +124,7 @@ export async function sendInternalNotice(
       to,
       subject,
       text: lines.join('\n'),
+      csv,
     }),
   });
 }

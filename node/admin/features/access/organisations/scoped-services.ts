@@ -46,6 +46,13 @@ export function scopedServices(
       deputies: scopedDelegates(services.deputies, scope),
       certificates: scopedCertificates(services.certificates, scope),
       policy: scopedPolicy(services.policy, scope),
+      reports: {
+        async monthly(request) {
+          if ((request.organisation ?? organisation) !== organisation)
+            throw notFound('There is no organisation with this name.');
+          return services.reports.monthly({ ...request, organisation });
+        },
+      },
       pdf: scopedPdf(services.pdf, scope),
       audit: auditService(ledger, models, (event) => concernsOrganisation(event, scope, models)),
       // A job belongs to the operator who began it.

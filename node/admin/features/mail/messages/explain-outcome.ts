@@ -28,7 +28,9 @@ export type PlainAnswer =
   | { readonly kind: 'held' | 'returned'; readonly why: string; readonly rule: string }
   | { readonly kind: 'deleted'; readonly rule: string };
 
-type RecipientDecision = Pick<RecipientTrace, 'rule' | 'reasons' | 'reasonCodes' | 'end' | 'why' | 'copies'>;
+type RecipientDecision = Pick<RecipientTrace, 'rule' | 'reasons' | 'reasonCodes' | 'end' | 'why'> & {
+  readonly copies: readonly { readonly protection: string }[];
+};
 
 /** The codes of the fixed texts with which versions before reason codes recorded these steps. */
 const LEGACY_STEPS: readonly (readonly [prefix: string, step: Message])[] = [

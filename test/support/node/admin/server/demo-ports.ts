@@ -35,6 +35,7 @@ import { demoAlarms } from './demo-alerts.ts';
 import { type DemoApprovals, demoApprovals, demoApprovalsPort } from './demo-approvals.ts';
 import { demoAuthorities } from './demo-authorities.ts';
 import { demoBackups } from './demo-backups.ts';
+import { demoChecklist } from './demo-checklist.ts';
 import { demoCloud } from './demo-cloud.ts';
 import { leaving, pairWithWitness, replacementOf, withoutMember } from './demo-cluster.ts';
 import { demoDoor } from './demo-connection-rules.ts';
@@ -57,6 +58,7 @@ import { demoPast } from './demo-past.ts';
 import { demoPdf } from './demo-pdf.ts';
 import { demoPublicRoots } from './demo-public-roots.ts';
 import { demoEndings, demoRecoverable } from './demo-recoverable.ts';
+import { demoReports } from './demo-reports.ts';
 import { demoSetup } from './demo-setup.ts';
 import { demoSignIn } from './demo-sign-in.ts';
 import { demoTimeStamps } from './demo-time-stamps.ts';
@@ -547,6 +549,8 @@ export function demoPorts(state: DemoState): AdminServices {
     upgrade: demoUpgrade(state, done),
     serviceAddress: demoAddress(done),
     drill: demoDrill(done),
+    checklist: demoChecklist(done),
+    reports: demoReports(done),
     ...demoMachine(NOW, done),
     timeStamps: demoTimeStamps(NOW, done),
     ...demoErasure(NOW, done),

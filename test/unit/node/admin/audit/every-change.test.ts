@@ -15,7 +15,7 @@ const NO_STATE = {
     AuthorityKeyLent FailoverDrillFinished DirectoryCertificatesWritten WebmailAccountDiscarded`,
   'it is about a mail, and mails are not in the log': `QueuedMailRetried QueuedMailStopped QueuedMailDeleted QueuedMailReturned
     DomainQueueActed HeldMailReleased HeldMailReturned HeldMailDropped PdfReplySent WebmailLetterRecalled WebmailRecallAnswered`,
-  'somebody is told, and only once': `EndingsTold OwnersTold HeldDigestSent PdfNoticeAsked PdfNoticeSent PdfPartnerReminded
+  'somebody is told, and only once': `EndingsTold OwnersTold HeldDigestSent MonthlyReportSent PdfNoticeAsked PdfNoticeSent PdfPartnerReminded
     WebmailPartnerReminded WebmailPartnerTold WebmailSenderTold WebmailChangeTold`,
   'a visit, which ends by itself': `OperatorSignedIn OperatorSessionUsed OperatorConfirmed OperatorSessionEnded OperatorAppCodeUsed
     OperatorPasskeyUsed PdfSessionEnded PdfAddressFailed PdfAddressCleared ApiRequestBegun ApiRequestEnded`,

@@ -11,6 +11,11 @@ held-digest:
         settings: { time: "07:00", zone: UTC, to: [a@x.example] },
         setAt: { day: "2026-01-01", time: "06:00" },
       }
+monthly-report:
+  - ReportRecipientsSet: { to: [a@x.example], lastMonth: "2025-12" }
+go-live-checklist:
+  - ChecklistItemDismissed: { item: failover }
+  - ChecklistItemRestored: { item: failover }
 door:
   - ConnectionRulesSet: { rules: [{ name: x, connect: refuse }] }
   - ReceiveLimitsSet: { limits: { recipientsMax: 9 } }

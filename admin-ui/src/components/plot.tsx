@@ -1,61 +1,70 @@
 /**
- * A stacked column chart over time. Each series has a pattern as well as a colour. Selecting a column with the pointer
- * or the arrow keys shows its values in the legend. The data is also available as a table.
+ * A stacked column chart over time. Selecting a column with the pointer or the arrow keys shows its values in the legend,
+ * and the data is also available as a table, so that nothing depends on telling colours apart.
  */
-import { Group, Text, VisuallyHidden } from '@mantine/core';
+import { Text, VisuallyHidden } from '@mantine/core';
 import { type KeyboardEvent, useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { ExportButton } from '../../components/export-button.tsx';
+import { ExportButton } from './export-button.tsx';
+import { formatNumber, formatTime } from './format.tsx';
+import { scaleOf } from './plot-scale.ts';
+import { Hint } from './text.tsx';
 import './plot.css';
-import { Caption } from '../../components/text.tsx';
 
-const HEIGHT = 120;
-const HATCH = 6;
-/** Paths for one square of HATCH pixels. The first series is solid. */
-const HATCHES = ['', 'M0 6L6 0', 'M0 3H6', 'M0 0L6 6', 'M3 0V6', 'M0 6L6 0M0 0L6 6', 'M2 3H4'];
+const HEIGHT = 132;
+const DAY_MS = 86_400_000;
 
 export interface Series {
   readonly name: string;
-  readonly colour: 'good' | 'calm' | 'warn' | 'bad' | 'plum' | 'teal' | 'grey';
+  readonly colour: 'good' | 'calm' | 'amber' | 'bad' | 'plum' | 'teal' | 'olive' | 'grey';
   /** Null for an unknown value. */
   readonly values: readonly (number | null)[];
 }
 
 interface PlotProps {
   readonly title: string;
-  /** The start time and label of each column. */
-  readonly steps: readonly { readonly fromMs: number; readonly label: string }[];
+  /** The start of each column. */
+  readonly times: readonly number[];
+  readonly stepMs: number;
   readonly series: readonly Series[];
   /** The aggregate that the legend shows while no column is selected. */
   readonly aggregation: 'sum' | 'most';
-  text(value: number): string;
+}
+
+interface DrawingProps extends PlotProps {
+  readonly steps: readonly { readonly fromMs: number; readonly label: string }[];
+  /** The values of the grid lines, from the top. */
+  readonly ticks: readonly number[];
 }
 
 const sum = (values: readonly (number | null)[]): number =>
   values.reduce((all: number, one) => all + (one ?? 0), 0);
 
 export function Plot(props: PlotProps) {
-  const { title, steps, series, text } = props;
+  const { title, times, stepMs, series } = props;
   const { t } = useTranslation();
   const id = useId();
+  const date = { day: 'numeric', month: 'short' } as const;
+  // A day is labelled by its midpoint, which falls on the right date even after a daylight saving change.
+  const labelOf = (fromMs: number): string =>
+    stepMs < DAY_MS
+      ? formatTime(fromMs, { ...date, hour: 'numeric', minute: '2-digit' })
+      : formatTime(fromMs + stepMs / 2, date);
+  const steps = times.map((fromMs) => ({ fromMs, label: labelOf(fromMs) }));
   const maxTotal = Math.max(0, ...steps.map((_, step) => sum(series.map(({ values }) => values[step] ?? 0))));
+  const drawing = { ...props, steps, ticks: scaleOf(maxTotal) };
   return (
     <section className="sg-plot" aria-labelledby={id}>
-      <Group justify="space-between" align="baseline" gap="0 1rem">
-        <Text component="h3" size="sm" fw={600} id={id}>
-          {title}
-        </Text>
-        <Caption>{maxTotal > 0 ? t('plot.top', { value: text(maxTotal) }) : t('plot.nothing')}</Caption>
-      </Group>
-      {maxTotal > 0 && <Drawing {...props} {...{ id, maxTotal }} />}
-      {maxTotal > 0 && <PlotTable {...props} />}
+      <Text component="h3" size="sm" fw={600} id={id}>
+        {title}
+      </Text>
+      {maxTotal > 0 ? <Drawing {...drawing} /> : <Hint>{t('plot.nothing')}</Hint>}
+      {maxTotal > 0 && <PlotTable {...drawing} />}
     </section>
   );
 }
 
-type DrawingProps = PlotProps & Pick<ColumnsProps, 'id' | 'maxTotal'>;
-
-function Drawing({ id, maxTotal, title, steps, series, aggregation, text }: DrawingProps) {
+function Drawing({ ticks, title, steps, series, aggregation }: DrawingProps) {
   const { t } = useTranslation();
   const [selected, setSelected] = useState<number | null>(null);
   const last = steps.length - 1;
@@ -63,7 +72,7 @@ function Drawing({ id, maxTotal, title, steps, series, aggregation, text }: Draw
   const legendValue = ({ values }: Series): string => {
     const aggregate = aggregation === 'sum' ? sum(values) : Math.max(...values.map((value) => value ?? 0));
     const value = activeStep === null ? aggregate : (values[activeStep] ?? null);
-    return value === null ? '–' : text(value);
+    return value === null ? '–' : formatNumber(value);
   };
   const periodLabel =
     activeStep === null ? t(`plot.${aggregation}`) : t('plot.from', { time: steps[activeStep]?.label });
@@ -96,21 +105,25 @@ function Drawing({ id, maxTotal, title, steps, series, aggregation, text }: Draw
         onBlur={() => setSelected(null)}
         onPointerLeave={(event) => event.pointerType === 'mouse' && setSelected(null)}
       >
-        <Columns {...{ id, steps, series, maxTotal, activeStep }} onPoint={setSelected} />
+        <div className="sg-plot-scale" aria-hidden>
+          {ticks.map((tick) => (
+            <span key={tick}>{formatNumber(tick)}</span>
+          ))}
+        </div>
+        <Columns {...{ steps, series, ticks, activeStep }} onPoint={setSelected} />
+        <div className="sg-plot-times" aria-hidden>
+          <span>{steps[0]?.label}</span>
+          <span>{steps[Math.floor(steps.length / 2)]?.label}</span>
+          <span>{t('plot.now')}</span>
+        </div>
       </div>
-      <Group justify="space-between" aria-hidden>
-        <Caption>{steps[0]?.label}</Caption>
-        <Caption>{t('plot.now')}</Caption>
-      </Group>
-      <Text size="xs" fw={600} mt={6}>
-        {periodLabel}
-      </Text>
       <ul>
-        {series.map((one, index) => (
+        <li>
+          <b>{periodLabel}:</b>
+        </li>
+        {series.map((one) => (
           <li key={one.name}>
-            <svg width={14} height={14} aria-hidden="true">
-              <rect width={14} height={14} rx={2} fill={`url(#${id}-${index})`} />
-            </svg>
+            <i style={{ background: `var(--sg-${one.colour})` }} />
             {one.name} <b>{legendValue(one)}</b>
           </li>
         ))}
@@ -119,34 +132,19 @@ function Drawing({ id, maxTotal, title, steps, series, aggregation, text }: Draw
   );
 }
 
-interface ColumnsProps extends Pick<PlotProps, 'steps' | 'series'> {
-  readonly id: string;
-  /** The total of the tallest column. */
-  readonly maxTotal: number;
+interface ColumnsProps extends Pick<DrawingProps, 'steps' | 'series' | 'ticks'> {
   readonly activeStep: number | null;
   onPoint(step: number): void;
 }
 
-/** Uses percentage widths instead of a `viewBox`, so that the patterns keep their size. */
-function Columns({ id, steps, series, maxTotal, activeStep, onPoint }: ColumnsProps) {
+function Columns({ steps, series, ticks, activeStep, onPoint }: ColumnsProps) {
   const toPercent = (columns: number): string => `${(100 * columns) / steps.length}%`;
-  const toHeight = (value: number): number => (HEIGHT * value) / maxTotal;
+  const toHeight = (value: number): number => (HEIGHT * value) / (ticks[0] ?? 1);
   return (
     <svg width="100%" height={HEIGHT} aria-hidden="true">
-      <defs>
-        {series.map(({ name, colour }, index) => (
-          <pattern
-            key={name}
-            id={`${id}-${index}`}
-            width={HATCH}
-            height={HATCH}
-            patternUnits="userSpaceOnUse"
-          >
-            <rect width={HATCH} height={HATCH} fill={`var(--sg-${colour})`} />
-            <path d={HATCHES[index]} />
-          </pattern>
-        ))}
-      </defs>
+      {ticks.map((tick) => (
+        <line key={tick} x2="100%" y1={HEIGHT - toHeight(tick)} y2={HEIGHT - toHeight(tick)} />
+      ))}
       {steps.map(({ fromMs }, step) => {
         const values = series.map((one) => one.values[step] ?? 0);
         return (
@@ -157,15 +155,16 @@ function Columns({ id, steps, series, maxTotal, activeStep, onPoint }: ColumnsPr
               height={HEIGHT}
               fill={step === activeStep ? 'var(--sg-line)' : 'transparent'}
             />
-            {series.map(({ name }, index) =>
+            {series.map(({ name, colour }, index) =>
               values[index] ? (
                 <rect
                   key={name}
                   x={toPercent(step + 0.12)}
                   width={toPercent(0.76)}
                   y={HEIGHT - toHeight(sum(values.slice(0, index + 1)))}
-                  height={toHeight(values[index])}
-                  fill={`url(#${id}-${index})`}
+                  // A gap separates the segments, and the smallest value stays visible.
+                  height={Math.max(1, toHeight(values[index]) - 1)}
+                  fill={`var(--sg-${colour})`}
                 />
               ) : null,
             )}
@@ -176,10 +175,11 @@ function Columns({ id, steps, series, maxTotal, activeStep, onPoint }: ColumnsPr
   );
 }
 
-function PlotTable({ title, steps, series, text }: PlotProps) {
+function PlotTable({ title, steps, series }: DrawingProps) {
   const { t } = useTranslation();
   const [isOpen, setOpen] = useState(false);
-  const cell = (value: number | null | undefined): string => (typeof value === 'number' ? text(value) : '–');
+  const cell = (value: number | null | undefined): string =>
+    typeof value === 'number' ? formatNumber(value) : '–';
   const columns = [
     { label: t('plot.time'), value: (step: number) => steps[step]?.fromMs ?? null, isTime: true },
     ...series.map(({ name, values }) => ({ label: name, value: (step: number) => values[step] ?? null })),

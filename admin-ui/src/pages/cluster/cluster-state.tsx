@@ -1,0 +1,30 @@
+/** The state of the cluster and its members, as the Cluster page and the overview show it. */
+import { useTranslation } from 'react-i18next';
+import type { ClusterCondition, MemberSummary } from '../../api/types.ts';
+import { StatusBadge, type Tone } from '../../components/text.tsx';
+
+export const CONDITION_TONES: Readonly<Record<ClusterCondition, Tone>> = {
+  well: 'good',
+  alone: 'calm',
+  'gateway-gone': 'warn',
+  'witness-gone': 'warn',
+  'one-copy': 'warn',
+  'no-second-copy': 'bad',
+  'pair-apart': 'bad',
+  'no-majority': 'bad',
+  'cut-off': 'bad',
+  superseded: 'bad',
+  'changes-stopped': 'bad',
+};
+
+export function offlineNames(members: readonly MemberSummary[]): string[] {
+  return members.filter(({ alive }) => alive === false).map(({ name }) => name);
+}
+
+export function PresenceBadge({ member: { alive, refusal } }: { member: MemberSummary }) {
+  const { t } = useTranslation();
+  const running: [Tone, string] = refusal === null ? ['good', 'there'] : ['warn', 'refusing'];
+  const [tone, presence]: [Tone, string] =
+    alive === null ? ['none', 'unknown'] : alive ? running : ['bad', 'away'];
+  return <StatusBadge tone={tone}>{t(`presence.${presence}`)}</StatusBadge>;
+}

@@ -1,0 +1,118 @@
+/** The go-live checklist. Once every item is done or dismissed, only a line that reopens it remains. */
+import { Group } from '@mantine/core';
+import { IconCircle, IconCircleCheckFilled, IconCircleMinus } from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { actionProps, SubtleButton } from '../../components/buttons.tsx';
+import { Surface } from '../../components/layout.tsx';
+import { TextLink } from '../../components/links.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { Caption, Hint, RowTitle } from '../../components/text.tsx';
+import { useAction } from '../../components/use-action.ts';
+
+type Row = Awaited<ReturnType<typeof api.checklist.list.query>>[number];
+
+const CHECKLIST_KEY = ['checklist'];
+const REFRESH_MS = 60_000;
+const ICONS = { open: IconCircle, done: IconCircleCheckFilled, dismissed: IconCircleMinus };
+
+/** Where each item is done, and the procedure that the page requires. */
+const PAGES = {
+  'trust-store': ['/certificates/trusted', 'publicRoots.list'],
+  dkim: ['/mail-flow/dkim', 'dkim.state'],
+  'inbound-checks': ['/mail-flow/dkim', 'dkim.state'],
+  backup: ['/system/backup', 'backups.state'],
+  alerts: ['/system/alarms', 'alarms.channels'],
+  '2fa': ['/operators/sign-in', 'signIn.state'],
+  https: ['/system/certificates', 'serverCertificates.list'],
+  failover: ['/cluster', 'cluster.status'],
+} as const satisfies Record<Row['item'], unknown>;
+
+export function ChecklistCard() {
+  const { t } = useTranslation();
+  const { data: rows, error } = useQuery({
+    queryKey: CHECKLIST_KEY,
+    queryFn: () => api.checklist.list.query(),
+    refetchInterval: REFRESH_MS,
+    staleTime: 0, // The operator may just have completed an item on another page.
+  });
+  const [isKeptOpen, setKeptOpen] = useState(false);
+  if (error)
+    return (
+      <Surface title={t('checklist.title')}>
+        <ErrorNotice error={error} />
+      </Surface>
+    );
+  if (!rows) return null;
+  const countOf = (state: Row['state']): number => rows.filter((row) => row.state === state).length;
+  const progress = [
+    t('checklist.progress', { done: countOf('done'), total: rows.length }),
+    ...(countOf('dismissed') > 0 ? [t('checklist.dismissedCount', { number: countOf('dismissed') })] : []),
+  ].join(', ');
+  if (countOf('open') === 0 && !isKeptOpen)
+    return (
+      <Group gap="xs">
+        <Hint>
+          {t('checklist.title')}: {progress}
+        </Hint>
+        <SubtleButton onClick={() => setKeptOpen(true)}>{t('checklist.show')}</SubtleButton>
+      </Group>
+    );
+  return (
+    <Surface title={t('checklist.title')} aside={<Hint role="status">{progress}</Hint>}>
+      <ul className="sg-checklist">
+        {rows.map((row) => (
+          <ChecklistItem key={row.item} row={row} onChange={() => setKeptOpen(true)} />
+        ))}
+      </ul>
+    </Surface>
+  );
+}
+
+function ChecklistItem({ row: { item, state, problem }, onChange }: { row: Row; onChange(): void }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const verb = state === 'dismissed' ? 'restore' : 'dismiss';
+  const toggle = useAction(
+    () => {
+      onChange(); // Dismissing the last item must leave it in view, so that it can be restored.
+      return (verb === 'restore' ? api.checklist.restore : api.checklist.dismiss).mutate({ item });
+    },
+    { invalidates: [CHECKLIST_KEY] },
+  );
+  const [to, needs] = PAGES[item];
+  const title = t(`checklist.item.${item}`);
+  const Icon = ICONS[state];
+  return (
+    <li data-state={state}>
+      <Icon size={20} role="img" aria-label={t(`checklist.state.${state}`)} />
+      <div>
+        {can(needs) ? (
+          <TextLink size="sm" fw={600} to={to}>
+            {title}
+          </TextLink>
+        ) : (
+          <RowTitle>{title}</RowTitle>
+        )}
+        <Caption long>
+          {problem && state === 'open'
+            ? t(`checklist.problem.${problem.code}`, {
+                names: problem.names
+                  .map((name) => (problem.code === 'noHttps' ? t(`checklist.server.${name}`) : name))
+                  .join(', '),
+              })
+            : t(`checklist.state.${state}`)}
+        </Caption>
+        <ErrorNotice error={toggle.error} />
+      </div>
+      {state !== 'done' && can(`checklist.${verb}`) && (
+        <SubtleButton aria-label={`${t(`checklist.${verb}`)}: ${title}`} {...actionProps(toggle)}>
+          {t(`checklist.${verb}`)}
+        </SubtleButton>
+      )}
+    </li>
+  );
+}

@@ -1,0 +1,115 @@
+/** The figures at the top of the overview. Each covers all gateways and links to the list that it counts. */
+import { type UseQueryResult, useQuery } from '@tanstack/react-query';
+import { Link, type LinkProps } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { formatDate, formatNumber } from '../../components/format.tsx';
+import { Figure } from '../../components/layout.tsx';
+import { StatusBadge, type Tone } from '../../components/text.tsx';
+import { formatShare, type Summary } from '../reports/report-notes.tsx';
+import { unencryptedMessages } from './protection-cards.tsx';
+import { expiringQuery } from './summary-cards.tsx';
+
+const REFRESH_MS = 15_000;
+
+interface Reading {
+  readonly value: number | string;
+  readonly tone: Tone;
+  readonly note: string;
+}
+
+export function KeyFigures({ summary }: { summary: UseQueryResult<Summary> }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const quarantine = useQuery({
+    queryKey: ['overview', 'quarantine'],
+    queryFn: () => api.queue.heldEverywhere.query({ limit: 1 }),
+    refetchInterval: REFRESH_MS,
+    enabled: can('queue.heldEverywhere'),
+  });
+  const queue = useQuery({
+    queryKey: ['overview', 'queue'],
+    queryFn: () => api.queue.queuedEverywhere.query({ limit: 1 }),
+    refetchInterval: REFRESH_MS,
+    enabled: can('queue.queuedEverywhere'),
+  });
+  const expiring = useQuery({ ...expiringQuery, enabled: can('certificates.endings') });
+  const waiting = (total: number, unreachable: readonly string[], oldestMs: number | undefined): Reading => {
+    if (unreachable.length > 0)
+      return { value: total, tone: 'warn', note: t('figure.without', { names: unreachable.join(', ') }) };
+    if (total === 0) return { value: 0, tone: 'good', note: t('figure.empty') };
+    const note =
+      oldestMs === undefined ? t('figure.justNow') : t('figure.oldest', { date: formatDate(oldestMs) });
+    return { value: total, tone: 'warn', note };
+  };
+  const ofTotal = (part: number, { outgoing }: Summary): string =>
+    t('counts.ofTotal', { part: formatNumber(part), total: formatNumber(outgoing.total) });
+  return (
+    <div className="sg-key-figures">
+      <KeyFigure
+        name={t('counts.share.outgoing')}
+        query={summary}
+        link={{ to: '/reports' }}
+        read={(data) => ({
+          value: formatShare(data.outgoing),
+          tone: 'none',
+          note: ofTotal(data.outgoing.encrypted, data),
+        })}
+      />
+      <KeyFigure
+        name={t('figure.unencrypted')}
+        query={summary}
+        link={can('mails.list') && summary.data ? unencryptedMessages(summary.data) : { to: '/reports' }}
+        read={({ outgoing: { total, encrypted, noTls } }) => ({
+          value: total - encrypted,
+          tone: noTls > 0 ? 'warn' : 'none',
+          note: t('figure.withoutTls', { number: formatNumber(noTls) }),
+        })}
+      />
+      <KeyFigure
+        name={t('figure.quarantined')}
+        query={quarantine}
+        link={{ to: '/mails/held' }}
+        read={({ total, silent, rows }) => waiting(total, silent, rows[0]?.heldAtMs)}
+      />
+      <KeyFigure
+        name={t('figure.queued')}
+        query={queue}
+        link={{ to: '/mail-flow/queue' }}
+        read={({ total, fresh, silent, rows }) => waiting(total + fresh, silent, rows[0]?.queuedAtMs)}
+      />
+      <KeyFigure
+        name={t('figure.expiring')}
+        query={expiring}
+        link={{ to: '/certificates/ending' }}
+        read={({ total }) => ({ value: total, tone: total > 0 ? 'warn' : 'good', note: t('figure.within') })}
+      />
+    </div>
+  );
+}
+
+interface KeyFigureProps<Data> {
+  readonly name: string;
+  readonly query: UseQueryResult<Data>;
+  readonly link: LinkProps;
+  read(data: Data): Reading;
+}
+
+/** Renders nothing if the query is disabled. After a failed refresh, it does not show the outdated value. */
+function KeyFigure<Data>({ name, query, link, read }: KeyFigureProps<Data>) {
+  const { t } = useTranslation();
+  if (!query.isEnabled) return null;
+  const { value, tone, note }: Reading = query.error
+    ? { value: '–', tone: 'bad', note: t('figure.failed') }
+    : query.data === undefined
+      ? { value: '–', tone: 'none', note: t('loading') }
+      : read(query.data);
+  return (
+    <Link {...link}>
+      <Figure name={name} value={value}>
+        <StatusBadge tone={tone}>{note}</StatusBadge>
+      </Figure>
+    </Link>
+  );
+}

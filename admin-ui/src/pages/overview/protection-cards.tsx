@@ -1,0 +1,98 @@
+/** How mail was encrypted over time, and who was sent unencrypted mail. */
+import { Stack } from '@mantine/core';
+import { linkOptions } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import { useCan } from '../../auth/use-session.ts';
+import { formatNumber } from '../../components/format.tsx';
+import { Surface } from '../../components/layout.tsx';
+import { TextLink } from '../../components/links.tsx';
+import { Plot, type Series } from '../../components/plot.tsx';
+import { Hint } from '../../components/text.tsx';
+import { type Counts, GapNotice, type Summary } from '../reports/report-notes.tsx';
+
+const COLOURS = { smime: 'good', openpgp: 'calm', pdf: 'plum', webmail: 'teal', sender: 'olive' } as const;
+
+/** The link to the outgoing messages of the period that were not encrypted. */
+export function unencryptedMessages({ fromMs }: Summary, domain?: string) {
+  const search = {
+    direction: 'outbound',
+    left: 'unencrypted',
+    since: new Date(fromMs).toISOString(),
+    ...(domain !== undefined && { to: `@${domain}` }),
+  } as const;
+  return linkOptions({ to: '/mails', search });
+}
+
+export function ProtectionCards({ summary }: { summary: Summary }) {
+  const { t } = useTranslation();
+  const { steps, stepMs } = summary;
+  const plot = (direction: 'outgoing' | 'incoming') => {
+    const seriesOf = (name: string, colour: Series['colour'], value: (counts: Counts) => number): Series => ({
+      name: t(`counts.method.${name}`),
+      colour,
+      values: steps.map((step) => value(step[direction])),
+    });
+    const methods = (Object.keys(COLOURS) as (keyof typeof COLOURS)[])
+      .filter((method) => summary[direction][method] > 0)
+      .map((method) => seriesOf(method, COLOURS[method], (counts) => counts[method]));
+    // Unencrypted incoming mail is normal, so it gets no warning colour.
+    const colour = direction === 'outgoing' ? 'amber' : 'grey';
+    return (
+      <Plot
+        title={t(`overview.${direction}`)}
+        aggregation="sum"
+        times={steps.map(({ fromMs }) => fromMs)}
+        stepMs={stepMs}
+        series={[...methods, seriesOf('none', colour, ({ total, encrypted }) => total - encrypted)]}
+      />
+    );
+  };
+  return (
+    <>
+      <GapNotice gaps={summary.gaps} />
+      <div className="sg-protection">
+        <Surface title={t('overview.encryption')}>
+          <div className="sg-plots">
+            {plot('outgoing')}
+            {plot('incoming')}
+          </div>
+        </Surface>
+        <UnencryptedDomains summary={summary} />
+      </div>
+    </>
+  );
+}
+
+function UnencryptedDomains({ summary }: { summary: Summary }) {
+  const { t } = useTranslation();
+  const hasLinks = useCan()('mails.list');
+  const { unencrypted, gaps } = summary;
+  const all = hasLinks && unencrypted.length > 0 && (
+    <TextLink size="sm" display="inline-block" mt="sm" {...unencryptedMessages(summary)}>
+      {t('overview.allMessages')}
+    </TextLink>
+  );
+  return (
+    <Surface title={t('overview.unencryptedTo')}>
+      {unencrypted.length === 0 ? (
+        <Hint>{t(gaps.length > 0 ? 'overview.noneCounted' : 'overview.noneUnencrypted')}</Hint>
+      ) : (
+        <Stack component="ol" className="sg-ranking" gap={6}>
+          {unencrypted.map(({ domain, count }) => (
+            <li key={domain} style={{ backgroundSize: `${(100 * count) / unencrypted[0]!.count}% 3px` }}>
+              {hasLinks ? (
+                <TextLink size="sm" {...unencryptedMessages(summary, domain)}>
+                  {domain}
+                </TextLink>
+              ) : (
+                <span>{domain}</span>
+              )}
+              <b>{formatNumber(count)}</b>
+            </li>
+          ))}
+        </Stack>
+      )}
+      {all}
+    </Surface>
+  );
+}

@@ -1,0 +1,83 @@
+/** The recipients of the monthly report, and a button that sends it to them now. */
+import { Group, TextInput } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
+import { FormDialog } from '../../components/form-dialog.tsx';
+import { Card } from '../../components/layout.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { LongText } from '../../components/text.tsx';
+import { useAction } from '../../components/use-action.ts';
+import { splitList, useForm } from '../../components/use-form.ts';
+
+const RECIPIENTS_KEY = ['reports', 'recipients'];
+
+/** `month` is the one on display, if any. */
+export function EmailCard({
+  month,
+}: {
+  month: { readonly value: string; readonly label: string } | undefined;
+}) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [isEditing, setEditing] = useState(false);
+  const query = useQuery({ queryKey: RECIPIENTS_KEY, queryFn: () => api.reports.recipients.query() });
+  const send = useAction(() => api.reports.send.mutate({ month: month?.value }), {
+    success: t('reports.email.queued'),
+  });
+  return (
+    <Card title={t('reports.email.title')}>
+      <QueryResult query={query}>
+        {(to) => (
+          <>
+            <LongText>
+              {to.length > 0 ? t('reports.email.on', { to: to.join(', ') }) : t('reports.email.off')}
+            </LongText>
+            <Group gap="sm">
+              {can('reports.setRecipients') && (
+                <SecondaryButton onClick={() => setEditing(true)}>{t('reports.email.edit')}</SecondaryButton>
+              )}
+              {can('reports.send') && month && to.length > 0 && (
+                <SecondaryButton {...actionProps(send)}>
+                  {t('reports.email.send', { month: month.label })}
+                </SecondaryButton>
+              )}
+            </Group>
+            <ErrorNotice error={send.error} />
+            {isEditing && <RecipientsDialog to={to} onClose={() => setEditing(false)} />}
+          </>
+        )}
+      </QueryResult>
+    </Card>
+  );
+}
+
+function RecipientsDialog({ to, onClose }: { to: readonly string[]; onClose(): void }) {
+  const { t } = useTranslation();
+  const form = useForm({ to: to.join(', ') });
+  const addresses = splitList(form.values.to);
+  const malformed = addresses.find((address) => !/^[^@]+@[^@]+$/.test(address));
+  return (
+    <FormDialog
+      title={t('reports.email.edit')}
+      explanation={t('reports.email.explanation')}
+      action={t('reports.email.save')}
+      success={t('reports.email.saved')}
+      invalidates={[RECIPIENTS_KEY]}
+      validate={() => form.check({ to: malformed && t('reports.email.malformed', { address: malformed }) })}
+      onSubmit={() => api.reports.setRecipients.mutate({ to: addresses })}
+      {...{ form, onClose }}
+    >
+      <TextInput
+        label={t('reports.email.to')}
+        description={t('reports.email.toHelp')}
+        {...form.field('to')}
+        data-autofocus
+      />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,35 @@
+/** What the overview and the monthly report say about their counts. */
+
+import type { TFunction } from 'i18next';
+import { useTranslation } from 'react-i18next';
+import type { api } from '../../api/client.ts';
+import { formatDateTime, locale } from '../../components/format.tsx';
+import { Notice } from '../../components/notice.tsx';
+
+export type Summary = Awaited<ReturnType<typeof api.reports.summary.query>>;
+export type Counts = Summary['outgoing'];
+
+/** Rounds down, so that 100 means every message. Null if there are none. */
+export const percentEncrypted = ({ encrypted, total }: Counts): number | null =>
+  total === 0 ? null : Math.floor((1000 * encrypted) / total) / 10;
+
+export function formatShare(counts: Counts): string {
+  const percent = percentEncrypted(counts);
+  if (percent === null) return '–';
+  return (percent / 100).toLocaleString(locale(), { style: 'percent', maximumFractionDigits: 1 });
+}
+
+export const gapTexts = (gaps: Summary['gaps'], t: TFunction): string[] =>
+  gaps.map(({ kind, gateway, fromMs, untilMs }) =>
+    t(`counts.gap.${kind}`, { gateway, from: formatDateTime(fromMs), until: formatDateTime(untilMs) }),
+  );
+
+export function GapNotice({ gaps }: Pick<Summary, 'gaps'>) {
+  const { t } = useTranslation();
+  if (gaps.length === 0) return null;
+  return (
+    <Notice tone="warn" title={t('counts.incomplete')}>
+      {gapTexts(gaps, t).join(' ')}
+    </Notice>
+  );
+}

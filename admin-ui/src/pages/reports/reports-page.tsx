@@ -1,0 +1,158 @@
+/** The monthly report by domain and encryption method, its email, and the traffic charts. */
+import { Group, SimpleGrid, Stack } from '@mantine/core';
+import { IconChartBar } from '@tabler/icons-react';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { getRouteApi } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { SelectField } from '../../components/fields.tsx';
+import { formatNumber, locale } from '../../components/format.tsx';
+import { EmptyList, Figure, PageHeader } from '../../components/layout.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { DataTable } from '../../components/lists.tsx';
+import { OrganisationSelect } from '../../components/organisation-select.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { Caption, Hint } from '../../components/text.tsx';
+import { EmailCard } from './email-card.tsx';
+import { formatShare, GapNotice, gapTexts, percentEncrypted } from './report-notes.tsx';
+import { TrafficCard } from './traffic-card.tsx';
+import './reports.css';
+
+type Report = Awaited<ReturnType<typeof api.reports.monthly.query>>;
+type Row = Report['rows'][number];
+
+const METHODS = ['smime', 'openpgp', 'pdf', 'webmail', 'sender', 'tls', 'noTls', 'tlsUnknown'] as const;
+const RARE_METHODS: readonly string[] = ['sender', 'tlsUnknown'];
+const route = getRouteApi('/reports');
+
+const monthOption = (month: string) => ({
+  value: month,
+  label: new Date(`${month}-01`).toLocaleDateString(locale(), {
+    month: 'long',
+    year: 'numeric',
+    timeZone: 'UTC',
+  }),
+});
+
+export function ReportsPage() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const search = route.useSearch();
+  const navigate = route.useNavigate();
+  const by = search.by === 'internal' ? 'internal' : 'external';
+  const request = { month: search.month, by, organisation: search.organisation } as const;
+  const query = useQuery({
+    queryKey: ['reports', 'monthly', request],
+    queryFn: () => api.reports.monthly.query(request),
+    placeholderData: keepPreviousData,
+    enabled: can('reports.monthly'),
+  });
+  const select = (name: keyof typeof search) => (value: string) =>
+    void navigate({ search: { ...search, [name]: value || undefined }, replace: true });
+  return (
+    <>
+      <PageHeader title={t('reports.title')} lead={t('reports.lead')} />
+      {can('reports.monthly') && (
+        <QueryResult query={query}>
+          {(report) => (
+            <Stack className="sg-report" aria-busy={query.isPlaceholderData}>
+              <Group align="flex-end" gap="sm">
+                <SelectField
+                  label={t('reports.month')}
+                  data={[...new Set([...report.months, report.month])].map(monthOption)}
+                  value={search.month ?? report.month}
+                  onChange={select('month')}
+                />
+                <SelectField
+                  label={t('reports.groupBy')}
+                  data={['external', 'internal'].map((value) => ({ value, label: t(`reports.by.${value}`) }))}
+                  value={by}
+                  onChange={select('by')}
+                />
+                {can('organisations.list') && (
+                  <OrganisationSelect
+                    label={t('reports.organisation')}
+                    none={t('reports.allOrganisations')}
+                    value={search.organisation ?? ''}
+                    onChange={select('organisation')}
+                  />
+                )}
+              </Group>
+              <GapNotice gaps={report.gaps} />
+              <Totals report={report} />
+              <DomainTable report={report} />
+              <Caption>{t('reports.legend', { timeZone: report.timeZone })}</Caption>
+            </Stack>
+          )}
+        </QueryResult>
+      )}
+      {can('reports.recipients') && <EmailCard month={query.data && monthOption(query.data.month)} />}
+      {can('mails.flow') && <TrafficCard />}
+    </>
+  );
+}
+
+function Totals({ report }: { report: Report }) {
+  const { t } = useTranslation();
+  return (
+    <SimpleGrid cols={{ base: 1, sm: 2 }}>
+      {(['outgoing', 'incoming'] as const).map((direction) => {
+        const counts = report[direction];
+        const methods = METHODS.filter((method) => counts[method] > 0);
+        return (
+          <Figure key={direction} name={t(`counts.share.${direction}`)} value={formatShare(counts)}>
+            <Hint>
+              {t('counts.ofTotal', {
+                part: formatNumber(counts.encrypted),
+                total: formatNumber(counts.total),
+              })}
+            </Hint>
+            <Caption>
+              {methods
+                .map((method) => `${t(`counts.method.${method}`)}: ${formatNumber(counts[method])}`)
+                .join(' · ')}
+            </Caption>
+          </Figure>
+        );
+      })}
+    </SimpleGrid>
+  );
+}
+
+function DomainTable({ report }: { report: Report }) {
+  const { t } = useTranslation();
+  const columns: Column<Row>[] = [
+    {
+      label: t(`reports.by.${report.by}`),
+      value: ({ domain }) => domain || t(domain === null ? 'reports.otherDomains' : 'reports.nullSender'),
+      width: '22%',
+    },
+    {
+      label: t('reports.direction'),
+      value: ({ direction }) => t(`reports.directions.${direction}`),
+      filter: true,
+      fit: 'nowrap',
+    },
+    { label: t('reports.total'), value: ({ total }) => total, fit: 'number' },
+    { label: t('reports.encrypted'), value: percentEncrypted, render: formatShare, fit: 'number' },
+    ...METHODS.map(
+      (method): Column<Row> => ({
+        label: t(`counts.method.${method}`),
+        value: (row) => row[method],
+        hidden: RARE_METHODS.includes(method) && report.outgoing[method] + report.incoming[method] === 0,
+        fit: 'number',
+      }),
+    ),
+  ];
+  return (
+    <DataTable
+      name={t('reports.name', { month: report.month })}
+      rows={report.rows}
+      columns={columns}
+      rowKey={({ direction, domain }) => JSON.stringify([direction, domain])}
+      truncationNote={gapTexts(report.gaps, t).join(' ')}
+      empty={<EmptyList icon={IconChartBar} topic="reports.none" />}
+    />
+  );
+}

@@ -1,0 +1,136 @@
+/** `sealgate report` and `checklist`. */
+import { writeFileSync } from 'node:fs';
+import { CHECKLIST_ITEMS } from '#domain/admin/setup/checklist.ts';
+import { createFormatter } from '#domain/kernel/text/message.ts';
+import texts from '#locales/en/admin/overview.json' with { type: 'json' };
+import { percentEncrypted } from '#node/admin/features/monitoring/reports/report-methods.ts';
+import { gapLines, reportCsv } from '#node/admin/features/monitoring/reports/report-text.ts';
+import { arg, type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
+import { mutate } from '../core/handlers.ts';
+import { formatTime, table } from '../core/output.ts';
+import { list, oneOf, outputFile, unchecked } from '../core/values.ts';
+
+const item = arg(oneOf(CHECKLIST_ITEMS));
+
+export const commands: Commands = {
+  'report show': command({
+    summary: "Count a month's messages on all gateways by domain and encryption method",
+    details: 'Each recipient counts once. Exits with 1 if messages are missing from the counts.',
+    options: {
+      month: option('YYYY-MM', 'Month to cover (default: the current one)'),
+      by: option(unchecked(['external', 'internal']), 'List external domains, or your own mail domains'),
+      organisation: option('NAME', "Count only this organisation's mail"),
+      csv: option(outputFile, 'Write the report to this CSV file'),
+    },
+    async run({ api, print }, { csv, ...input }) {
+      const report = await api.reports.monthly.query(input);
+      if (csv !== undefined) writeFileSync(csv, reportCsv(report));
+      const rows = [
+        { direction: 'outgoing', domain: '(all)', ...report.outgoing },
+        { direction: 'incoming', domain: '(all)', ...report.incoming },
+        ...(csv === undefined ? report.rows : []),
+      ];
+      print(
+        report,
+        `${report.month} (${report.timeZone})`,
+        table(rows, {
+          direction: (r) => r.direction,
+          domain: (r) => (r.domain === '' ? '<>' : (r.domain ?? '(others)')),
+          total: (r) => r.total,
+          '% encrypted': percentEncrypted,
+          'S/MIME': (r) => r.smime,
+          OpenPGP: (r) => r.openpgp,
+          PDF: (r) => r.pdf,
+          webmail: (r) => r.webmail,
+          'by sender': (r) => r.sender,
+          'TLS only': (r) => r.tls,
+          'no TLS': (r) => r.noTls,
+          'TLS unknown': (r) => r.tlsUnknown,
+        }),
+        gapLines(report, 'en'),
+        csv !== undefined && `written to ${csv}`,
+      );
+      return report.gaps.length === 0;
+    },
+  }),
+
+  'report unencrypted': command({
+    summary: 'List the domains that were recently sent the most unencrypted mail',
+    details: 'Exits with 1 if messages are missing from the counts.',
+    options: { range: option(unchecked(['24h', '7d', '30d']), 'Period to cover', '7d') },
+    async run({ api, print }, input) {
+      const summary = await api.reports.summary.query(input);
+      const { outgoing, unencrypted, gaps } = summary;
+      print(
+        summary,
+        `outgoing since ${formatTime(summary.fromMs)} UTC: ${outgoing.total - outgoing.encrypted} of ${outgoing.total} unencrypted`,
+        unencrypted.length > 0 &&
+          table(unencrypted, { domain: (r) => r.domain, unencrypted: (r) => r.count }),
+        gapLines({ gaps, timeZone: 'UTC' }, 'en'),
+      );
+      return gaps.length === 0;
+    },
+  }),
+
+  'report email': command({
+    summary: 'Show or set who receives the report on the first of each month',
+    options: {
+      to: option(list('ADDRESS'), 'Recipients, in your own mail domains'),
+      off: flag('Stop sending the report'),
+      reason: optionalReason,
+    },
+    async run({ api, print }, { to, off, reason }) {
+      if (off && to) throw new UsageError('give only one of --to and --off');
+      if (off || to) await api.reports.setRecipients.mutate({ to: to ?? [], reason });
+      const recipients = await api.reports.recipients.query();
+      print(
+        recipients,
+        recipients.length > 0 ? `on the first of each month to ${recipients.join(', ')}` : 'no monthly email',
+      );
+    },
+  }),
+
+  'report send': command({
+    summary: 'Send the report to its recipients now',
+    options: {
+      month: option('YYYY-MM', 'Month to cover (default: the previous one)'),
+      reason: optionalReason,
+    },
+    async run({ api, print }, input) {
+      const result = await api.reports.send.mutate(input);
+      print(result, `report for ${result.month} queued for ${result.to.join(', ')}`);
+    },
+  }),
+
+  'checklist show': command({
+    summary: 'Show what is left to do before going live',
+    details: 'Exits with 1 if an item is neither done nor dismissed.',
+    async run({ api, print }) {
+      const rows = await api.checklist.list.query();
+      const describe = createFormatter<Record<string, string>>(texts.checklist.problem);
+      print(
+        rows,
+        table(rows, {
+          item: (r) => r.item,
+          state: (r) => r.state,
+          '': ({ problem }) => (problem ? describe(problem.code, { names: problem.names }) : ''),
+        }),
+      );
+      return rows.every(({ state }) => state !== 'open');
+    },
+  }),
+
+  'checklist dismiss': command({
+    summary: 'Dismiss an item that does not apply, for all operators',
+    args: { item },
+    options: { reason: optionalReason },
+    run: mutate((api) => api.checklist.dismiss, 'dismissed'),
+  }),
+
+  'checklist restore': command({
+    summary: 'Put a dismissed item back on the checklist',
+    args: { item },
+    options: { reason: optionalReason },
+    run: mutate((api) => api.checklist.restore, 'restored'),
+  }),
+};

@@ -1,0 +1,105 @@
+/** Determines what is left to do for each item of the go-live checklist. Pure. */
+import type { ChecklistItem } from '#domain/admin/setup/checklist.ts';
+import type { DrillReport } from '#domain/admin/system/drill-report.ts';
+import { checksAt } from '#domain/mail/dkim/mail-checks.ts';
+import { backupStatus } from '#node/admin/features/system/backup/backup-status.ts';
+import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
+import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+
+/** `code` is a key below `checklist.problem` in `locales/<language>/admin/overview.json`, and `names` its placeholder. */
+export interface ChecklistProblem {
+  readonly code: string;
+  readonly names: readonly string[];
+}
+
+/** What only a gateway itself knows. */
+export interface GatewayFacts {
+  readonly withoutHttps: readonly string[];
+  readonly failingChannels: readonly string[];
+  readonly uncheckedListeners: readonly string[];
+}
+
+export interface ChecklistFacts extends Pick<ServiceDeps, 'models' | 'settings'> {
+  readonly nowMs: number;
+  /** `facts` is null for a gateway that did not respond. */
+  readonly gateways: readonly { readonly name: string; readonly facts: GatewayFacts | null }[];
+  readonly drill: DrillReport | null;
+}
+
+/** The web servers that are enabled and have no certificate that their users' browsers can trust. */
+export function serversWithoutHttps(rows: readonly ServerRow[], settings: Settings, nowMs: number): string[] {
+  return rows.flatMap(({ server, source, certificate, shared }) => {
+    if (server === 'receive' || (server !== 'web' && settings[server]?.behindTls)) return [];
+    const isInstalled = shared?.gateways.some(
+      ({ name, state }) => name === settings.node && state === 'installed',
+    );
+    // Operators can install the built-in CA in their browsers, but external users will not.
+    const own = source === 'own-ca' && server !== 'web' ? null : certificate;
+    const presented = isInstalled ? shared?.certificate : own;
+    return presented && presented.notAfterMs > nowMs ? [] : [server];
+  });
+}
+
+export const uncheckedListeners = ({
+  models,
+  settings,
+}: Pick<ServiceDeps, 'models' | 'settings'>): string[] =>
+  settings.receive.listeners
+    .filter(({ zone, name }) => zone === 'outside' && !checksAt(models.dkim.checks, name))
+    .map(({ name }) => name);
+
+const problemIf = (isTrue: boolean, code: string): ChecklistProblem | null =>
+  isTrue ? { code, names: [] } : null;
+
+const problemWith = (names: readonly string[], code: string): ChecklistProblem | null =>
+  names.length > 0 ? { code, names: [...new Set(names)].sort() } : null;
+
+/** Null for an item that is done. */
+export function checklistProblems(all: ChecklistFacts): Record<ChecklistItem, ChecklistProblem | null> {
+  const { models, settings, nowMs, gateways, drill } = all;
+  const names = gateways.map(({ name }) => name);
+  const unreachable = gateways.filter(({ facts }) => facts === null).map(({ name }) => name);
+  const reported = (fact: keyof GatewayFacts, code: string): ChecklistProblem | null =>
+    problemWith(
+      gateways.flatMap(({ facts }) => facts?.[fact] ?? []),
+      code,
+    ) ?? problemWith(unreachable, 'unreachable');
+  const domains = [...models.people.domains()].map(({ domain }) => domain);
+  const unsigned = domains.filter((domain) => !models.dkim.signingOf(domain));
+  const backupsWhere = (matches: (status: ReturnType<typeof backupStatus>) => boolean): string[] =>
+    names.filter((node) => matches(backupStatus({ models, settings: { ...settings, node } }, nowMs)));
+  const failed = backupsWhere((status) => status.failed !== null);
+  // A backup to an earlier target says nothing about the current one.
+  const redirectedAt = models.backups.planned?.redirectedAt ?? 0;
+  const notBackedUp = backupsWhere(
+    ({ lastTested, isOld }) => !lastTested || lastTested.begunAt < redirectedAt || isOld,
+  );
+  const notDrilled = names.filter((name) => !drill?.gateways.includes(name));
+  return {
+    'trust-store': problemIf(!trustsExternalCas(all), 'noRoots'),
+    dkim: problemIf(domains.length === 0, 'noDomains') ?? problemWith(unsigned, 'unsigned'),
+    'inbound-checks': reported('uncheckedListeners', 'unchecked'),
+    backup:
+      problemIf(!models.backups.planned?.plan.everyHours, 'noBackupSchedule') ??
+      problemWith(failed, 'backupFailed') ??
+      problemWith(notBackedUp, 'noRecentBackup'),
+    alerts:
+      problemIf(models.alarmChannels.all().length === 0, 'noChannels') ??
+      reported('failingChannels', 'channelFailing'),
+    '2fa': problemIf(!models.signIn.settings.policy.secondFactor, 'factorOptional'),
+    https: reported('withoutHttps', 'noHttps'),
+    failover:
+      problemIf(names.length < 2, 'singleGateway') ??
+      problemIf(drill?.state === 'failed', 'drillFailed') ??
+      problemWith(drill?.state === 'passed' ? notDrilled : names, 'notDrilled'),
+  };
+}
+
+/** Our own CAs are trust anchors too, but they do not issue external users' certificates. */
+function trustsExternalCas({ models: { publicRoots, authorities }, nowMs }: ChecklistFacts): boolean {
+  const { settings, roots } = publicRoots.store;
+  if (settings.enabled && roots.length > 0) return true;
+  const own = new Set([...authorities.authorities()].map(({ facts }) => facts.der));
+  return [...authorities.anchors()].some(({ facts }) => facts.notAfter > nowMs && !own.has(facts.der));
+}

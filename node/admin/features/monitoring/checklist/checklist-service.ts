@@ -1,0 +1,96 @@
+/** The go-live checklist: the state of each item across all gateways, and dismissals. */
+import { z } from 'zod';
+import {
+  CHECKLIST_ITEMS,
+  CHECKLIST_STREAM,
+  type ChecklistItem,
+  checklistDecider,
+} from '#domain/admin/setup/checklist.ts';
+import type { DrillReport } from '#domain/admin/system/drill-report.ts';
+import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
+import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import { requestHandler, requestOfKind, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
+import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { type OthersClient, PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
+import { loadState } from '#node/storage/ledger/execute.ts';
+import {
+  type ChecklistProblem,
+  checklistProblems,
+  type GatewayFacts,
+  serversWithoutHttps,
+  uncheckedListeners,
+} from './checklist-problems.ts';
+
+export interface ChecklistRow {
+  readonly item: ChecklistItem;
+  /** An item that is done counts as done even if it was dismissed. */
+  readonly state: 'open' | 'done' | 'dismissed';
+  /** What is left to do; null if the item is done. */
+  readonly problem: ChecklistProblem | null;
+}
+
+export interface ChecklistDeps extends ServiceDeps {
+  readonly gateways: Pick<OtherGateways, 'ask'>;
+  readonly others: Pick<OthersClient, 'waiting'>;
+  readonly alertMonitor: Pick<AlertMonitor, 'health'>;
+  servers(): Promise<ServerList>;
+  latestDrill(): Promise<DrillReport | null>;
+}
+
+const REQUEST = { ask: 'checklist-facts' };
+const names = z.array(z.string());
+const factsSchema = z.object({ withoutHttps: names, failingChannels: names, uncheckedListeners: names });
+
+export function goLiveChecklist(deps: ChecklistDeps) {
+  const { models, settings, ledger, gateways, others, alertMonitor, nowMs } = deps;
+
+  const ownFacts = async (): Promise<GatewayFacts> => ({
+    withoutHttps: serversWithoutHttps((await deps.servers()).rows, settings, nowMs()),
+    failingChannels: models.alarmChannels
+      .all()
+      .filter(
+        (channel) =>
+          alertMonitor.health(channel).failure !== null ||
+          (channel.kind === 'mail' && models.people.domainOf(channel.target) === null),
+      )
+      .map(({ name }) => name),
+    uncheckedListeners: uncheckedListeners(deps),
+  });
+
+  const setDismissed =
+    (isDismissed: boolean) =>
+    async ({ item }: { readonly item: ChecklistItem }, by: Actor): Promise<void> => {
+      await perform(
+        deps,
+        checklistDecider,
+        CHECKLIST_STREAM,
+        { type: 'SetDismissed', item, isDismissed },
+        by,
+      );
+    };
+
+  const service = {
+    async list(): Promise<readonly ChecklistRow[]> {
+      const [dismissed, own, responses, drill] = await Promise.all([
+        loadState(ledger, checklistDecider, CHECKLIST_STREAM),
+        ownFacts(),
+        gateways.ask((node) => sendRequest(others, node, REQUEST, PEER_ACTION_TIMEOUT_MS)),
+        deps.latestDrill(),
+      ]);
+      const all = [
+        { name: settings.node, facts: own },
+        ...responses.map(({ name, answer }) => ({ name, facts: factsSchema.safeParse(answer).data ?? null })),
+      ];
+      const problems = checklistProblems({ models, settings, nowMs: nowMs(), gateways: all, drill });
+      return CHECKLIST_ITEMS.map((item) => {
+        const problem = problems[item];
+        return { item, state: !problem ? 'done' : dismissed.includes(item) ? 'dismissed' : 'open', problem };
+      });
+    },
+    dismiss: setDismissed(true),
+    restore: setDismissed(false),
+  };
+  return { service, answer: requestHandler(requestOfKind(REQUEST.ask), ownFacts) };
+}

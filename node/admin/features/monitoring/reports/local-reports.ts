@@ -1,0 +1,96 @@
+/** This gateway's part of a report, which any gateway of the cluster can request. */
+import { z } from 'zod';
+import { flowQuerySchema } from '#node/admin/features/mail/messages/flow-steps.ts';
+import { REPORT_DIRECTIONS, type ReportDirection, sumCounts } from './report-methods.ts';
+import { addCounts, type Counts, emptyCounts, type ReportTally } from './report-tally.ts';
+
+/** Spam comes from an unbounded number of domains. The smallest rows beyond this are combined. */
+const ROWS_MAX = 10_000;
+const UNENCRYPTED_DOMAINS_MAX = 500;
+
+export const reportMonth = z.string().regex(/^2\d{3}-(?:0[1-9]|1[0-2])$/, 'a month such as 2026-11');
+export const REPORT_GROUPS = ['external', 'internal'] as const;
+
+export const reportRequestSchema = z.discriminatedUnion('ask', [
+  z.object({
+    ask: z.literal('report-month'),
+    month: reportMonth,
+    by: z.enum(REPORT_GROUPS),
+    organisation: z.string().nullable(),
+  }),
+  flowQuerySchema.extend({ ask: z.literal('report-steps') }),
+]);
+type ReportRequest = z.infer<typeof reportRequestSchema>;
+
+const counts = z.record(z.string(), z.number());
+
+export const localReportSchema = z.object({
+  gaps: z.array(z.object({ fromMs: z.number(), untilMs: z.number() })),
+  /** For `report-month`. A null domain stands for all that are not listed. */
+  rows: z.array(z.object({ direction: z.enum(REPORT_DIRECTIONS), domain: z.string().nullable(), counts })),
+  /** For `report-steps`. */
+  steps: z.array(z.object({ outgoing: counts, incoming: counts })),
+  unencrypted: z.array(z.tuple([z.string(), z.number()])),
+});
+export type LocalReport = z.infer<typeof localReportSchema>;
+type Row = LocalReport['rows'][number];
+
+export type LocalReports = (request: ReportRequest) => Promise<LocalReport>;
+
+export function localReports(
+  tally: ReportTally,
+  organisationOf: (address: string) => string | null,
+): LocalReports {
+  async function rowsOf({ month, by, organisation }: Extract<ReportRequest, { ask: 'report-month' }>) {
+    const rows = new Map<string, Row>();
+    await tally.month(month, ([direction, internal, external], more) => {
+      if (organisation !== null && organisationOf(`x@${internal}`) !== organisation) return;
+      addRow(rows, direction, by === 'internal' ? internal : external, more);
+    });
+    return REPORT_DIRECTIONS.flatMap((direction) =>
+      largest([...rows.values()].filter((row) => row.direction === direction)),
+    );
+  }
+
+  async function stepsOf({
+    firstHour,
+    stepHours,
+    steps: length,
+  }: Omit<z.infer<typeof flowQuerySchema>, 'ask'>) {
+    const steps = Array.from({ length }, () => ({ outgoing: emptyCounts(), incoming: emptyCounts() }));
+    const domains = emptyCounts();
+    await tally.hours(firstHour, firstHour + length * stepHours, (hour, kind, more) => {
+      const step = steps[Math.floor((hour - firstHour) / stepHours)]!;
+      addCounts(kind === 'unencrypted' ? domains : step[kind], more);
+    });
+    const unencrypted = Object.entries(domains).sort(([, a], [, b]) => b - a);
+    return { steps, unencrypted: unencrypted.slice(0, UNENCRYPTED_DOMAINS_MAX) };
+  }
+
+  return async (request) => {
+    const part = request.ask === 'report-month' ? { rows: await rowsOf(request) } : await stepsOf(request);
+    return { rows: [], steps: [], unencrypted: [], ...part, gaps: await tally.gaps() };
+  };
+}
+
+export function addRow(
+  rows: Map<string, Row>,
+  direction: ReportDirection,
+  domain: string | null,
+  more: Counts,
+): void {
+  const key = JSON.stringify([direction, domain]);
+  const row = rows.get(key) ?? { direction, domain, counts: emptyCounts() };
+  rows.set(key, row);
+  addCounts(row.counts, more);
+}
+
+function largest(rows: readonly Row[]): readonly Row[] {
+  if (rows.length <= ROWS_MAX) return rows;
+  const sorted = rows
+    .map((row) => ({ row, total: sumCounts([row.counts]).total }))
+    .sort((a, b) => b.total - a.total)
+    .map(({ row }) => row);
+  const rest = sorted.splice(ROWS_MAX).reduce((sum, row) => addCounts(sum, row.counts), emptyCounts());
+  return [...sorted, { direction: rows[0]!.direction, domain: null, counts: rest }];
+}

@@ -1,0 +1,36 @@
+/** The columns of the reports: how a message was protected between this organisation and an external one. Pure. */
+
+/** `sender`: the sender's own mail client had encrypted the outgoing message. */
+const ENCRYPTED_METHODS = ['smime', 'openpgp', 'pdf', 'webmail', 'sender'] as const;
+/** By the TLS of the adjacent hop. `tlsUnknown`: not delivered, or no record of the connection. */
+const UNENCRYPTED_METHODS = ['tls', 'noTls', 'tlsUnknown'] as const;
+
+export const REPORT_METHODS = [...ENCRYPTED_METHODS, ...UNENCRYPTED_METHODS] as const;
+export type ReportMethod = (typeof REPORT_METHODS)[number];
+
+export const REPORT_DIRECTIONS = ['outgoing', 'incoming'] as const;
+export type ReportDirection = (typeof REPORT_DIRECTIONS)[number];
+
+/** Each recipient of a message counts once. */
+export type MethodCounts = Readonly<Record<ReportMethod, number>>;
+
+export interface ReportCounts extends MethodCounts {
+  readonly total: number;
+  readonly encrypted: number;
+}
+
+export const isEncrypted = (method: ReportMethod): boolean => ENCRYPTED_METHODS.some((one) => one === method);
+
+export function sumCounts(all: readonly Partial<MethodCounts>[]): ReportCounts {
+  const sums = { total: 0, encrypted: 0 } as Record<keyof ReportCounts, number>;
+  for (const method of REPORT_METHODS) {
+    sums[method] = all.reduce((sum, counts) => sum + (counts[method] ?? 0), 0);
+    sums.total += sums[method];
+    if (isEncrypted(method)) sums.encrypted += sums[method];
+  }
+  return sums;
+}
+
+/** Rounds down, so that 100 means every message. Null if there are none. */
+export const percentEncrypted = ({ encrypted, total }: ReportCounts): number | null =>
+  total === 0 ? null : Math.floor((1000 * encrypted) / total) / 10;

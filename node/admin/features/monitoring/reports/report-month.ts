@@ -1,0 +1,25 @@
+/** Calendar months, written as `2026-12`, in a time zone. */
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { clockIn } from '#domain/policy/local-time.ts';
+
+export const dayOf = (atMs: number, zone: string): string => clockIn(zone)(atMs).date;
+
+export const monthOf = (atMs: number, zone: string): string => dayOf(atMs, zone).slice(0, 7);
+
+export function aheadOfUtcMinutes(atMs: number, zone: string): number {
+  const { date, minuteOfDay } = clockIn(zone)(atMs);
+  return Date.parse(date) / MINUTE_MS + minuteOfDay - Math.floor(atMs / MINUTE_MS);
+}
+
+export function addMonths(month: string, count: number): string {
+  const date = new Date(`${month}-01`);
+  date.setUTCMonth(date.getUTCMonth() + count);
+  return date.toISOString().slice(0, 7);
+}
+
+/** Searches by quarter-hours, of which every UTC offset is a multiple. */
+export function monthStartMs(month: string, zone: string): number {
+  let atMs = Date.parse(`${month}-01`) - DAY_MS;
+  while (monthOf(atMs, zone) < month) atMs += 15 * MINUTE_MS;
+  return atMs;
+}

@@ -1,0 +1,55 @@
+/** Procedures for the reports on message encryption. They name domains, but no senders or recipients. */
+import { z } from 'zod';
+import { FLOW_RANGES } from '#node/admin/features/mail/messages/flow-steps.ts';
+import {
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  organisationName,
+  read,
+  router,
+} from '#node/admin/server/api/trpc.ts';
+import { REPORT_GROUPS, reportMonth } from './local-reports.ts';
+
+const RECIPIENTS_MAX = 20;
+
+const readCounts = (scope: 'gateway' | 'organisation') =>
+  read({
+    access: 'mails',
+    roles: ['network-operator', 'policy-operator', 'system-operator'],
+    alsoIn: ['system'],
+    scope,
+    past: false,
+    discloses: 'nothing',
+  });
+
+const changeEmail = change({ access: 'system', scope: 'gateway', discloses: 'nothing' });
+
+export const reportsRouter = router({
+  summary: readCounts('gateway')
+    .input(z.strictObject({ range: z.enum(FLOW_RANGES).default('7d') }))
+    .query(({ ctx, input }) => ctx.services.reports.summary(input)),
+
+  monthly: readCounts('organisation')
+    .input(
+      z.strictObject({
+        month: reportMonth.optional(),
+        by: z.enum(REPORT_GROUPS).default('external'),
+        organisation: organisationName.optional(),
+      }),
+    )
+    .query(({ ctx, input }) => ctx.services.reports.monthly(input)),
+
+  recipients: read({ access: 'system', scope: 'gateway', past: true, discloses: 'nothing' }).query(
+    ({ ctx }) => ctx.services.reports.recipients(),
+  ),
+
+  setRecipients: changeEmail
+    .input(z.strictObject({ to: z.array(line(320).min(1)).max(RECIPIENTS_MAX), reason: optionalReason }))
+    .mutation(forwardTo((services) => services.reports.setRecipients)),
+
+  send: changeEmail
+    .input(z.strictObject({ month: reportMonth.optional(), reason: optionalReason }))
+    .mutation(forwardTo((services) => services.reports.send)),
+});

@@ -1,0 +1,170 @@
+/** The go-live checklist, computed from a real event log and from what another gateway reports. */
+import assert from 'node:assert/strict';
+import { it, type TestContext } from 'node:test';
+import { BACKUP_PLAN_STREAM, backupPlanDecider } from '#domain/admin/backup/backup-plan.ts';
+import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
+import { SIGN_IN_STREAM, signInDecider } from '#domain/admin/operators/sign-in-settings.ts';
+import { CHECKLIST_STREAM, type ChecklistItem } from '#domain/admin/setup/checklist.ts';
+import type { DrillReport } from '#domain/admin/system/drill-report.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { dkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
+import { alertsService } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
+import {
+  type GatewayFacts,
+  serversWithoutHttps,
+} from '#node/admin/features/monitoring/checklist/checklist-problems.ts';
+import { goLiveChecklist } from '#node/admin/features/monitoring/checklist/checklist-service.ts';
+import { publicRootsService } from '#node/admin/features/pki/public-roots/public-roots-service.ts';
+import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
+import { awaitReadModels, perform } from '#node/admin/server/api/service-deps.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
+import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const NOTHING_WRONG: GatewayFacts = { withoutHttps: [], failingChannels: [], uncheckedListeners: [] };
+
+const server = (
+  name: ServerRow['server'],
+  source: ServerRow['source'],
+  notAfterMs = Infinity,
+): ServerRow => ({
+  ...{ server: name, source, mayUseOwnAuthority: true, acme: null, mayShare: false, shared: null },
+  certificate: source === 'none' ? null : { names: [], issuer: '', notAfterMs, sha256: '', intermediates: 0 },
+});
+
+async function stage(t: TestContext) {
+  const real = await realParts();
+  t.after(real.stop);
+  const world = {
+    /** The other gateway's response; undefined if there is no other gateway. */
+    peer: undefined as GatewayFacts | null | undefined,
+    web: server('web', 'none'),
+    drill: null as DrillReport | null,
+  };
+  const { service } = goLiveChecklist({
+    ...real.parts,
+    gateways: {
+      ask: async (query) =>
+        world.peer === undefined ? [] : [{ node: 'n2', name: 'gw-2', answer: await query('n2') }],
+    },
+    others: { waiting: async () => JSON.stringify(world.peer) },
+    alertMonitor: { health: () => ({ sentAtMs: null, failure: null }) },
+    servers: async () => ({ hostname: '', serviceName: null, rows: [world.web] }),
+    latestDrill: async () => world.drill,
+  });
+  async function stateOf(item: ChecklistItem): Promise<string> {
+    const { state, problem } = (await service.list()).find((row) => row.item === item)!;
+    return state === 'open' ? [problem?.code, ...(problem?.names ?? [])].join(' ') : state;
+  }
+  return { real, parts: real.parts, by: () => real.by('cli'), world, service, stateOf };
+}
+
+it('starts with every item open, and records dismissals and their undoing', async (t) => {
+  const { real, parts, service, stateOf } = await stage(t);
+  assert.deepEqual(new Set((await service.list()).map(({ state }) => state)), new Set(['open']));
+  await service.dismiss({ item: 'failover' }, real.by('olga'));
+  await service.dismiss({ item: 'failover' }, real.by('otto'));
+  assert.equal(await stateOf('failover'), 'dismissed');
+  await service.restore({ item: 'failover' }, real.by('otto'));
+  assert.equal(await stateOf('failover'), 'singleGateway');
+  assert.deepEqual(
+    (await parts.ledger.readStream(CHECKLIST_STREAM)).map(({ kind, actor }) => `${kind} ${actor}`),
+    ['ChecklistItemDismissed operator/olga', 'ChecklistItemRestored operator/otto'],
+  );
+});
+
+it('ticks backups only while every gateway has a recent, tested one at the current target', async (t) => {
+  const { real, parts, by, world, stateOf } = await stage(t);
+  const setPlan = (everyHours: number, path = '/backup') => {
+    const plan = {
+      keys: [],
+      target: { kind: 'folder', path },
+      everyHours,
+      atHourUtc: 2,
+      keepDays: 7,
+    } as const;
+    return perform(parts, backupPlanDecider, BACKUP_PLAN_STREAM, { type: 'SetBackupPlan', plan }, by());
+  };
+  const { node } = parts.settings;
+  async function backUp(name: string, end: BackupEnd): Promise<void> {
+    const begin = { type: 'BeginBackup', gateway: node, keys: [], place: '' } as const;
+    await perform(parts, backupDecider, backupStream(name), begin, by());
+    await perform(parts, backupDecider, backupStream(name), { type: 'EndBackup', end }, by());
+    real.advance(1000);
+  }
+  const tested = { outcome: 'tested', sizeBytes: 1, position: '1', mails: 0, key: 'used' } as const;
+  await setPlan(0);
+  assert.equal(await stateOf('backup'), 'noBackupSchedule');
+  await setPlan(24);
+  assert.equal(await stateOf('backup'), `noRecentBackup ${node}`);
+  await backUp('a', tested);
+  assert.equal(await stateOf('backup'), 'done');
+  await backUp('b', { outcome: 'failed', problem: 'disk full' });
+  assert.equal(await stateOf('backup'), `backupFailed ${node}`);
+  await backUp('c', tested);
+  await setPlan(24, '/elsewhere');
+  assert.equal(await stateOf('backup'), `noRecentBackup ${node}`);
+  await backUp('d', tested);
+  world.peer = NOTHING_WRONG;
+  assert.equal(await stateOf('backup'), 'noRecentBackup gw-2');
+  real.advance(3 * DAY_MS);
+  assert.match(await stateOf('backup'), new RegExp(node));
+});
+
+it('ticks DKIM only while every mail domain signs', async (t) => {
+  const { parts, by, stateOf } = await stage(t);
+  const dkim = dkimService({ ...parts, fetch: { dnsRecords: async () => assert.fail('no DNS') } });
+  const { name } = await dkim.make({ domain: 'example.org' }, by());
+  assert.equal(await stateOf('dkim'), 'unsigned example.org');
+  await dkim.use({ domain: 'example.org', name, unchecked: true }, by());
+  assert.equal(await stateOf('dkim'), 'done');
+  await usersService(parts).addDomain({ domain: 'clinic.example' }, by());
+  assert.equal(await stateOf('dkim'), 'unsigned clinic.example');
+  assert.equal(await stateOf('inbound-checks'), 'unchecked outside');
+  await dkim.chooseChecks({ listeners: 'all', seals: false, sealer: null }, by());
+  assert.equal(await stateOf('inbound-checks'), 'done');
+});
+
+it('ticks the trust store and 2FA by their settings, and does not count our own CA', async (t) => {
+  const { parts, by, stateOf } = await stage(t);
+  await parts.authority.ensure(by());
+  await awaitReadModels(parts);
+  assert.equal([...parts.models.authorities.anchors()].length, 1);
+  assert.equal(await stateOf('trust-store'), 'noRoots');
+  await publicRootsService({ ...parts, fetch: null as never }).configure({ enabled: true }, by());
+  assert.equal(await stateOf('trust-store'), 'done');
+  const policy = { secondFactor: true, confirmDangerous: false };
+  await perform(parts, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy }, by());
+  assert.equal(await stateOf('2fa'), 'done');
+});
+
+it('does not tick what another gateway lacks or cannot confirm', async (t) => {
+  const { parts, by, world, stateOf } = await stage(t);
+  const alerts = alertsService({ ...parts, alertMonitor: null as never });
+  await alerts.setChannel({ name: 'team', kind: 'mail', target: 'it@example.org', least: 'amber' }, by());
+  world.web = server('web', 'uploaded');
+  const states = async () => [await stateOf('alerts'), await stateOf('https')];
+  assert.deepEqual(await states(), ['done', 'done']);
+  world.peer = { ...NOTHING_WRONG, withoutHttps: ['web'], failingChannels: ['team'] };
+  assert.deepEqual(await states(), ['channelFailing team', 'noHttps web']);
+  world.peer = null;
+  assert.deepEqual(await states(), ['unreachable gw-2', 'unreachable gw-2']);
+  const drill = { id: '', startedAtMs: 0, rounds: [], problems: [], untested: [] };
+  world.drill = { ...drill, state: 'passed', gateways: [parts.settings.node, 'gw-old'] };
+  assert.equal(await stateOf('failover'), 'notDrilled gw-2');
+  world.drill = { ...drill, state: 'failed', gateways: [parts.settings.node, 'gw-2'] };
+  assert.equal(await stateOf('failover'), 'drillFailed');
+  world.drill = { ...world.drill, state: 'passed' };
+  assert.equal(await stateOf('failover'), 'done');
+});
+
+it('accepts no expired certificate, and the built-in CA for the admin UI only', () => {
+  const settings = settingsSchema.parse({ data: '/nowhere' });
+  const rows = [
+    server('web', 'own-ca'),
+    server('portal', 'own-ca'),
+    server('publish', 'acme', 5),
+    server('receive', 'none'),
+  ];
+  assert.deepEqual(serversWithoutHttps(rows, settings, 9), ['portal', 'publish']);
+});

@@ -1,0 +1,316 @@
+/** The reports on message encryption, from real journals and a real event log, on two gateways. */
+import assert from 'node:assert/strict';
+import {
+  appendFileSync,
+  copyFileSync,
+  mkdirSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname, join } from 'node:path';
+import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { it, type TestContext } from 'node:test';
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { NO_PROTECTION } from '#domain/mail/verdict.ts';
+import { describeReasons, reason } from '#domain/policy/reasons.ts';
+import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
+import { localReports, reportRequestSchema } from '#node/admin/features/monitoring/reports/local-reports.ts';
+import { type EmailDeps, monthlyReportJob } from '#node/admin/features/monitoring/reports/report-email.ts';
+import { REPORT_METHODS } from '#node/admin/features/monitoring/reports/report-methods.ts';
+import { addMonths, monthOf, monthStartMs } from '#node/admin/features/monitoring/reports/report-month.ts';
+import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
+import { reportsService } from '#node/admin/features/monitoring/reports/reports-service.ts';
+import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
+import { usersService } from '#node/admin/features/users/users/users-service.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
+import {
+  boxPrivateKey,
+  newBoxKey,
+  openWithPrivateKey,
+  rawPublicKey,
+} from '#node/storage/spool/sealed-box.ts';
+import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
+import { demoPorts, demoState } from '../../../../support/node/admin/server/demo-ports.ts';
+import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const ZONE = 'Europe/Berlin';
+const TLS = 'TLSv1.3 TLS_AES_256_GCM_SHA384';
+/** The month after the installation. */
+const MONTH = addMonths(monthOf(Date.now(), ZONE), 1);
+const START_MS = monthStartMs(MONTH, ZONE);
+const END_MS = monthStartMs(addMonths(MONTH, 1), ZONE);
+
+const to = (recipient: string, protection: string, more = {}) => ({
+  ...{ recipient, rule: null, reasons: [], end: 'delivered', why: '' },
+  copies: [{ queueId: 'q', deliverTo: recipient, protection }],
+  ...more,
+});
+const decided = (spoolId: string, recipients: object[], more = {}) => ({
+  ...{ event: 'decided', spoolId, atMs: START_MS, messageId: '', sender: 'anna@example.org', sizeBytes: 1 },
+  ...{ zone: 'inside', position: '1', ruleBookPosition: '1', verdict: NO_PROTECTION, recipients, stages: [] },
+  ...more,
+});
+const sent = (traceId: string, recipient: string, tls: string | null, event = 'delivered') => ({
+  ...{ event, traceId, queueId: 'q', atMs: START_MS, recipients: [recipient], nextHop: 'mx', reply: '', tls },
+});
+const received = (spoolId: string, tls: string | null) => ({
+  ...{ event: 'received', spoolId, atMs: START_MS, sender: null, recipients: [], sizeBytes: 1 },
+  ...{ zone: 'outside', listener: 'outside', peer: '', helo: '', tls },
+});
+
+const brief = ({ rows }: MonthlyReport): string[] =>
+  rows
+    .flatMap((row) =>
+      REPORT_METHODS.filter((method) => row[method] !== 0).map(
+        (method) => `${row.direction} ${row.domain} ${method} ${row[method]}`,
+      ),
+    )
+    .sort();
+
+async function stage(t: TestContext) {
+  const real = await realParts();
+  const { layout, log, models, nowMs } = real.parts;
+  const key = boxPrivateKey(newBoxKey().privateKey);
+  for (const folder of [dirname(layout.queuePublicKey), layout.queueReady])
+    mkdirSync(folder, { recursive: true });
+  writeFileSync(layout.queuePublicKey, rawPublicKey(key));
+  async function gateway(name: string) {
+    const own = layoutOf(join(layout.root, name));
+    mkdirSync(own.trace, { recursive: true });
+    const isOurs = (address: string): boolean => models.people.domainOf(address) !== null;
+    const open = () => openReportTally(own, log, { isOurs, timeZone: ZONE });
+    let tally = await open();
+    const file = (journal: string): string => join(own.trace, `${journal}.jsonl`);
+    return {
+      file,
+      write: (journal: string, ...records: object[]) =>
+        appendFileSync(file(journal), records.map((record) => `${JSON.stringify(record)}\n`).join('')),
+      answer: (request: unknown) =>
+        localReports(tally, (address) => models.people.organisationOf(address))(
+          reportRequestSchema.parse(request),
+        ),
+      async restart(meanwhile: () => void) {
+        await tally.close();
+        meanwhile();
+        tally = await open();
+      },
+      close: () => tally.close(),
+    };
+  }
+  const [first, second] = [await gateway('first'), await gateway('second')];
+  t.after(() => Promise.all([first.close(), second.close()]).then(real.stop));
+  const peer = { isUp: true };
+  const deps: EmailDeps = {
+    ...real.parts,
+    settings: { ...real.parts.settings, timeZone: ZONE },
+    localReports: first.answer,
+    gateways: {
+      self: () => ({ node: 'n1', name: 'gw-1' }),
+      ask: async (query) => [{ node: 'n2', name: 'gw-2', answer: await query('n2') }],
+    },
+    others: {
+      waiting: async (_node, text) =>
+        peer.isUp ? JSON.stringify(await second.answer(JSON.parse(text))) : null,
+    },
+  };
+  const service = reportsService(deps);
+  return {
+    ...{ real, deps, service, first, second, peer },
+    report: (month = MONTH) => service.monthly({ month, by: 'external' }),
+    advanceTo: (atMs: number) => real.advance(atMs - nowMs()),
+    /** Takes the emails out of the queue. */
+    emails: () =>
+      Promise.all(
+        readdirSync(layout.queueReady).map(async (name) => {
+          const path = join(layout.queueReady, name);
+          const file = await openSealedFile<QueueHeader>(path, async (box) => openWithPrivateKey(key, box));
+          const text = Array.from(file.octets.chunks(), (piece) => Buffer.from(piece).toString()).join('');
+          file.close();
+          rmSync(path);
+          const base64 = /base64\r\n\r\n([^-]+)--=_notice--/.exec(text)?.[1] ?? '';
+          return { text: text.replaceAll('=\r\n', ''), csv: Buffer.from(base64, 'base64').toString() };
+        }),
+      ),
+  };
+}
+
+it('counts each recipient once by method and TLS, whatever the order of the records', async (t) => {
+  const { first, second, report, service, advanceTo } = await stage(t);
+  first.write('send', sent('m1', 'early@b.example', TLS));
+  assert.deepEqual(brief(await report()), []);
+  const message = decided('m1', [
+    to('x@a.example', 'smime signed and encrypted'),
+    to('y@A.example', 'pdf'),
+    to('own@a.example', 'untouched', describeReasons([reason('step.alreadyEncrypted')])),
+    to('early@b.example', 'smime signed'),
+    to('late@b.example', 'clear'),
+    to('ben@example.org', 'clear'),
+    to('held@c.example', '', { end: 'hold', copies: [] }),
+  ]);
+  first.write('protect', message, message);
+  first.write('send', sent('m1', 'late@b.example', TLS, 'deferred'));
+  assert.ok(brief(await report()).includes('outgoing b.example tlsUnknown 1'));
+  first.write('send', sent('m1', 'late@b.example', null));
+  first.write('protect', decided('m1', [to('held@c.example', 'webmail')]));
+  const inward = { zone: 'outside', sender: 'x@a.example' };
+  const verdict = { ...NO_PROTECTION, layers: [{ kind: 'encrypted', technology: 'openpgp' }] };
+  second.write('receive', received('m2', TLS), received('m3', null));
+  second.write(
+    'protect',
+    decided('m2', [to('anna@example.org', 'clear')], inward),
+    decided('m3', [to('anna@example.org', 'clear')], { ...inward, verdict }),
+    decided('m4', [to('x@a.example', 'smime encrypted')]),
+  );
+  const result = await report();
+  assert.deepEqual(brief(result), [
+    'incoming a.example openpgp 1',
+    'incoming a.example tls 1',
+    'outgoing a.example pdf 1',
+    'outgoing a.example sender 1',
+    'outgoing a.example smime 2',
+    'outgoing b.example noTls 1',
+    'outgoing b.example tls 1',
+    'outgoing c.example webmail 1',
+  ]);
+  assert.deepEqual([result.outgoing.encrypted, result.outgoing.total, result.gaps], [5, 7, []]);
+  advanceTo(START_MS + HOUR_MS);
+  const summary = await service.summary({ range: '24h' });
+  assert.deepEqual([summary.outgoing, summary.incoming], [result.outgoing, result.incoming]);
+  assert.deepEqual(summary.unencrypted, [{ domain: 'b.example', count: 2 }]);
+});
+
+it("begins a month at midnight in the gateway's time zone", async (t) => {
+  const { first, report } = await stage(t);
+  const at = (atMs: number) => decided(`m${atMs}`, [to(`x@${atMs}.example`, 'pdf')], { atMs });
+  first.write('protect', at(START_MS - 1), at(START_MS), at(END_MS - 1), at(END_MS));
+  assert.deepEqual(
+    brief(await report()),
+    [START_MS, END_MS - 1].map((ms) => `outgoing ${ms}.example pdf 1`),
+  );
+  assert.equal(monthStartMs('2026-04', ZONE), Date.parse('2026-03-31T22:00Z'));
+  assert.equal(monthStartMs('2027-01', 'Asia/Kathmandu'), Date.parse('2026-12-31T18:15Z'));
+});
+
+it('keeps its counts when journals are moved or rotated, and names what is missing', async (t) => {
+  const { first, report, peer } = await stage(t);
+  const file = first.file('protect');
+  first.write('protect', decided('m1', [to('x@a.example', 'pdf')]));
+  await report();
+  await first.restart(() => {
+    copyFileSync(file, `${file}.copy`);
+    renameSync(`${file}.copy`, file);
+  });
+  assert.deepEqual([brief(await report()), (await report()).gaps], [['outgoing a.example pdf 1'], []]);
+  const untilMs = START_MS + 3 * DAY_MS;
+  await first.restart(() => {
+    writeFileSync(
+      `${file}.new`,
+      `${JSON.stringify(decided('m9', [to('x@a.example', 'pdf')], { atMs: untilMs }))}\n`,
+    );
+    renameSync(`${file}.new`, file);
+  });
+  peer.isUp = false;
+  const result = await report();
+  assert.deepEqual(brief(result), ['outgoing a.example pdf 2']);
+  assert.deepEqual(result.gaps, [
+    { kind: 'no-records', gateway: 'gw-1', fromMs: START_MS, untilMs },
+    { kind: 'unreachable', gateway: 'gw-2', fromMs: START_MS, untilMs: END_MS },
+  ]);
+});
+
+it('names the time before an older gateway began to count, and a gateway that was removed', async (t) => {
+  const { deps } = await stage(t);
+  const nowMs = Date.now();
+  const event = (kind: string, node: string, at: number) => ({
+    ...{ kind, schema: 1, payload: Buffer.from(JSON.stringify({ node, name: `name of ${node}`, at })) },
+  });
+  const ledger = {
+    read: async () => [{ atMs: nowMs - 90 * DAY_MS }],
+    readStream: async () => [
+      event('GatewayAdmitted', 'n1', nowMs - 80 * DAY_MS),
+      event('GatewayAdmitted', 'n0', nowMs - 80 * DAY_MS),
+      event('GatewayRemoved', 'n0', nowMs - DAY_MS),
+      event('GatewayAdmitted', 'n2', nowMs - 1000),
+    ],
+  } as unknown as EmailDeps['ledger'];
+  const { gaps } = await reportsService({ ...deps, ledger }).summary({ range: '7d' });
+  assert.deepEqual(
+    gaps.map(({ kind, gateway }) => `${kind} ${gateway}`),
+    ['no-records gw-1', 'removed name of n0'],
+  );
+});
+
+it('shows and sends each organisation only its own mail', async (t) => {
+  const { real, first, service, emails, advanceTo } = await stage(t);
+  await usersService(real.parts).addDomain({ domain: 'clinic.example' }, real.by('cli'));
+  const organisations = organisationsService(real.parts);
+  await organisations.add({ name: 'clinic' }, real.by('cli'));
+  await organisations.giveDomain({ domain: 'clinic.example', organisation: 'clinic' }, real.by('cli'));
+  first.write(
+    'protect',
+    decided('m1', [to('x@secret.example', 'pdf')]),
+    decided('m2', [to('x@=lab.example', 'pdf')], { sender: 'cleo@clinic.example' }),
+  );
+  const all = { ...demoPorts(demoState()), reports: service };
+  const { reports } = scopedServices(all, real.parts, async () => [])('clinic').services;
+  assert.deepEqual(brief(await reports.monthly({ month: MONTH, by: 'internal' })), [
+    'outgoing clinic.example pdf 1',
+  ]);
+  await assert.rejects(reports.monthly({ by: 'external', organisation: 'first' }), /no organisation/);
+  await assert.rejects(service.send({}, real.by('cli')), /no recipients/);
+  await assert.rejects(service.setRecipients({ to: ['eve@a.example'] }, real.by('cli')), /mail domains/);
+  await service.setRecipients({ to: ['it@clinic.example'] }, real.by('cli'));
+  advanceTo(END_MS);
+  assert.deepEqual(await service.send({}, real.by('cli')), { month: MONTH, to: ['it@clinic.example'] });
+  const [email, ...more] = await emails();
+  assert.deepEqual(more, []);
+  assert.match(email!.text, /Outgoing: 1 \(100% encrypted\)/);
+  assert.match(email!.csv, /"outgoing","'=lab\.example","1"/);
+  assert.doesNotMatch(email!.csv + email!.text, /secret/);
+});
+
+it('emails each month once, late if need be, and waits a while for a missing gateway', async (t) => {
+  const { real, deps, first, peer, service, emails, advanceTo } = await stage(t);
+  first.write('protect', decided('m1', [to('x@a.example', 'clear')]));
+  /** Each run is a newly started leader, and a gateway that does not lead. */
+  async function run() {
+    await Promise.all([true, false].map((leads) => monthlyReportJob(deps, async () => leads)()));
+    return emails();
+  }
+  advanceTo(START_MS + DAY_MS);
+  assert.deepEqual(await run(), [], 'off by default');
+  await service.setRecipients({ to: ['it@example.org'] }, real.by('cli'));
+  assert.deepEqual(await run(), [], 'the month is not over');
+  advanceTo(END_MS + HOUR_MS);
+  peer.isUp = false;
+  assert.deepEqual(await run(), [], 'a gateway is missing');
+  advanceTo(END_MS + 40 * DAY_MS);
+  await service.setRecipients({ to: ['boss@example.org'] }, real.by('cli'));
+  const [email, ...more] = await run();
+  assert.deepEqual(more, []);
+  assert.match(email!.text, /To: <?boss@example\.org/);
+  assert.match(email!.text, /gw-2 is not responding/);
+  assert.match(email!.text, /unencrypted mail:\r\n {2}a\.example: 1/);
+  assert.ok(email!.text.includes(`filename="encryption-report-${MONTH}-incomplete.csv"`));
+  assert.deepEqual([(await run()).length, (await run()).length], [1, 0]);
+});
+
+it('counts a backlog from many domains without blocking the event loop', async (t) => {
+  const { first, report } = await stage(t);
+  const length = 12_000;
+  first.write(
+    'protect',
+    ...Array.from({ length }, (_, n) => decided(`m${n}`, [to(`x@${n}.example`, 'pdf')])),
+  );
+  const delay = monitorEventLoopDelay();
+  const startedMs = performance.now();
+  delay.enable();
+  const { rows, outgoing } = await report();
+  delay.disable();
+  assert.deepEqual([outgoing.pdf, rows.length, rows[0]?.domain, rows[0]?.pdf], [length, 10_001, null, 2000]);
+  assert.ok(delay.max / 1e6 < (performance.now() - startedMs) / 2, `blocked for ${delay.max / 1e6} ms`);
+});
