@@ -83,7 +83,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
   ),
   forms(
     'OfflineChangesMerged PdfPasswordSet:2 ' +
-      'RuleBookDraftSaved:4 RuleBookPublished:4 ' +
+      'RuleBookDraftSaved:4 RuleBookPublished:4 RuleBookDraftSaved:5 RuleBookPublished:5 ' +
       'DiscoveryConfigured DomainKeyPublished DomainKeyPublicationWithdrawn DomainKeyDiscovered DomainKeyUpdated ' +
       'DomainKeyWithdrawn DomainKeyChangePending DomainKeyChangeApproved DomainKeyChangeRejected DomainKeyForgotten ' +
       'FailoverDrillFinished ' +

@@ -3,7 +3,7 @@
 import { compileCondition } from './condition.ts';
 import type { Test } from './condition-kind.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
-import type { Rule } from './rule.ts';
+import { isEnabled, type Rule } from './rule.ts';
 import { ruleFilter } from './rule-filter.ts';
 import type { RuleSet } from './rule-set.ts';
 import { definitionsOf } from './rule-set-definitions.ts';
@@ -16,13 +16,16 @@ export interface CompiledRule {
 export interface CompiledRuleSet {
   /** The source rule set. */
   readonly book: RuleSet;
+  /** The enabled rules. */
   readonly rules: readonly CompiledRule[];
 }
 
 /** The rule set must have passed `parseRuleSet`. */
 export function compileRuleSet(book: RuleSet): CompiledRuleSet {
   const definitions = definitionsOf(book);
-  const rules = book.rules.map((rule) => ({ rule, matches: compileCondition(rule.when, definitions) }));
+  const rules = book.rules
+    .filter(isEnabled)
+    .map((rule) => ({ rule, matches: compileCondition(rule.when, definitions) }));
   return { book, rules };
 }
 

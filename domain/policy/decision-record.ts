@@ -55,7 +55,7 @@ function withLowerCaseHeaders(view: DecisionView): DecisionView {
   return { ...view, mail: { ...mail, header: (name) => mail.header(name.toLowerCase()) } };
 }
 
-/** The header fields that the rules test, in lower case. */
+/** The header fields that the rules test, in lower case. Disabled rules count, so that enabling one can be previewed. */
 export function referencedFields({ rules }: RuleSet): Set<string> {
   const conditions = rules.flatMap(({ when }) => singleConditionsIn(when));
   return new Set(conditions.flatMap((c) => ('header' in c ? [c.header.name.toLowerCase()] : [])));

@@ -7,6 +7,7 @@
 import { isSkipped } from './compile.ts';
 import { type Condition, compileCondition, definitionOf, type SingleCondition } from './condition.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
+import { isEnabled } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
 import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
 
@@ -34,7 +35,7 @@ export interface EvaluatedRule {
 /** Header fields from outside can be very long, and the beginning is enough. */
 const VALUE_CHARS_MAX = 300;
 
-/** Evaluates the rules up to and including the one that decides. */
+/** Evaluates the enabled rules up to and including the one that decides. */
 export function explainRules(
   ruleSet: RuleSet,
   mail: MailFacts,
@@ -43,7 +44,7 @@ export function explainRules(
 ): EvaluatedRule[] {
   const evaluated: EvaluatedRule[] = [];
   const definitions = definitionsOf(ruleSet);
-  for (const rule of ruleSet.rules) {
+  for (const rule of ruleSet.rules.filter(isEnabled)) {
     const when = evaluate(rule.when, mail, recipient, definitions);
     const skipped = isSkipped(rule, overriddenRules);
     evaluated.push({ rule: rule.name, holds: when.holds, isLetPast: skipped, when });

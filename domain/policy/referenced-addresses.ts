@@ -3,6 +3,7 @@ import { parseMailbox } from '#domain/formats/address/address.ts';
 import { candidateRules, hasUnknownFacts } from './candidate-rules.ts';
 import { type CompiledRuleSet, chooseRule } from './compile.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
+import { isEnabled } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
 
 /** The distinct addresses in canonical form, as used for looking up facts and for sending. */
@@ -36,6 +37,7 @@ export function referencedAddresses(
 /** The distinct addresses to which a rule set sends copies, forwarded messages or alerts, as written there. */
 export function copyRecipients(ruleSet: RuleSet): string[] {
   const found = ruleSet.rules
+    .filter(isEnabled)
     .flatMap(({ passes }) => passes)
     .flatMap(({ deliverTo, actions }) => [
       ...(deliverTo === undefined ? [] : [deliverTo]),

@@ -9,16 +9,18 @@ import { compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.
 import { isRedirected } from './actions.ts';
 import type { Condition } from './condition.ts';
 import { expandPatterns, namedLists } from './named-lists.ts';
-import type { Rule } from './rule.ts';
+import { isEnabled, type Rule } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
 
 /** Returns address patterns for `compilePatterns`. */
 export function ruleOnlyRecipients(ruleSet: RuleSet): string[] {
   const lists = namedLists(ruleSet.lists);
-  const patterns = ruleSet.rules.filter(bypassesRecipient).flatMap(({ when }) => {
-    const found = recipientsOf(when);
-    return found === 'everybody' ? ['*'] : found === 'unsaid' ? [] : expandPatterns(found, lists);
-  });
+  const patterns = ruleSet.rules
+    .filter((rule) => isEnabled(rule) && bypassesRecipient(rule))
+    .flatMap(({ when }) => {
+      const found = recipientsOf(when);
+      return found === 'everybody' ? ['*'] : found === 'unsaid' ? [] : expandPatterns(found, lists);
+    });
   return [...new Set(patterns)].sort();
 }
 

@@ -34,6 +34,8 @@ const WITH_WEBMAIL = 3;
  * the message unencrypted.
  */
 const WITH_COMMAND_FORMS = 4;
+/** The schema version that added `disabled`. An older gateway would apply a disabled rule. */
+const WITH_DISABLED_RULES = 5;
 const NEW_ACTIONS: ReadonlySet<string> = new Set([
   'attachKeys',
   'forward',
@@ -43,7 +45,7 @@ const NEW_ACTIONS: ReadonlySet<string> = new Set([
 ] satisfies Action['do'][]);
 /** The newest rule set schema version that this program supports. */
 export const RULE_SET_SCHEMA = Math.max(
-  WITH_COMMAND_FORMS,
+  WITH_DISABLED_RULES,
   ...Object.values(CONDITION_KINDS).map(({ since }) => since),
 );
 
@@ -84,7 +86,13 @@ export interface RuleSetRecord {
 /** The rule set keys of schema version 1. */
 const OLD_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weakCiphers', 'rules']);
 
-export function schemaOfRuleSet(ruleSet: RuleSet): number {
+const schemaOfRuleSet = (ruleSet: RuleSet): number =>
+  ruleSet.rules.some(({ disabled }) => disabled !== undefined)
+    ? WITH_DISABLED_RULES
+    : schemaOfVocabulary(ruleSet);
+
+/** The lowest schema version that has all the commands, conditions and actions that the rule set uses. */
+export function schemaOfVocabulary(ruleSet: RuleSet): number {
   const words = Object.values(ruleSet.commands).flat().map(commandWord);
   if (words.some((word) => /^(?:\[.+\]|#.+)$/.test(word) || typoTarget(word) !== null))
     return WITH_COMMAND_FORMS;

@@ -14,7 +14,7 @@ import { forwardLoops } from './forward-loops.ts';
 import { commandWarnings } from './key-commands.ts';
 import { MEETING_FORMS, unencryptedMeetingWarnings } from './meeting-requests.ts';
 import { protectionDowngrades } from './protection-downgrades.ts';
-import { type Rule, ruleSchema } from './rule.ts';
+import { isEnabled, type Rule, ruleSchema } from './rule.ts';
 import {
   type Definitions,
   definitionProblems,
@@ -84,20 +84,33 @@ export function parseRuleSet(
     ),
   ];
   problems.push(...sizeProblems(parsed.data));
-  if (problems.length === 0) problems.push(...forwardLoops(parsed.data.rules, definitions.lists));
+  if (problems.length === 0)
+    problems.push(...checkEnabled(parsed.data.rules, (rules) => forwardLoops(rules, definitions.lists)));
   if (problems.length > 0) return { problems };
-  const warnings = parsed.data.rules.flatMap(({ when }, i) =>
-    conditionWarnings(when, definitions, people).map(({ path, message }) => ({
-      path: `rules.${i}.when${path}`,
-      message,
-    })),
-  );
-  warnings.push(
-    ...shadowedRules(parsed.data.rules),
-    ...unencryptedMeetingWarnings(parsed.data.rules, parsed.data.meetingRequests),
-    ...(parsed.data.commandsMayUnprotect ? [] : protectionDowngrades(parsed.data.rules)),
-  );
+  const warnings = checkEnabled(parsed.data.rules, (rules) => [
+    ...rules.flatMap(({ when }, i) =>
+      conditionWarnings(when, definitions, people).map(({ path, message }) => ({
+        path: `rules.${i}.when${path}`,
+        message,
+      })),
+    ),
+    ...shadowedRules(rules),
+    ...unencryptedMeetingWarnings(rules, parsed.data.meetingRequests),
+    ...(parsed.data.commandsMayUnprotect ? [] : protectionDowngrades(rules)),
+  ]);
   return { book: parsed.data, doubts: [...commandWarnings(parsed.data.commands), ...warnings] };
+}
+
+/** Runs a check on the enabled rules only, and translates the paths that it reports back to positions in `all`. */
+function checkEnabled(
+  all: readonly Rule[],
+  check: (enabled: readonly Rule[]) => RuleSetProblem[],
+): RuleSetProblem[] {
+  const positions = all.flatMap((rule, index) => (isEnabled(rule) ? [index] : []));
+  return check(all.filter(isEnabled)).map(({ path, message }) => ({
+    path: path.replace(/(?<=^rules\.)\d+/, (index) => String(positions[Number(index)])),
+    message,
+  }));
 }
 
 function sizeProblems(ruleSet: RuleSet): RuleSetProblem[] {

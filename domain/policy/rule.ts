@@ -5,8 +5,12 @@ import { conditionSchema } from './condition.ts';
 
 export const ruleSchema = z.strictObject({
   name: z.string().min(1).max(200),
+  /** A disabled rule keeps its place and must be valid, but is never evaluated. Default: false. */
+  disabled: z.boolean().optional(),
   when: conditionSchema,
   passes: z.array(passSchema).min(1).max(10),
 });
 
 export type Rule = z.infer<typeof ruleSchema>;
+
+export const isEnabled = ({ disabled }: Rule): boolean => disabled !== true;

@@ -5,6 +5,7 @@ import { compileCondition, type SingleCondition, singleConditionsIn } from './co
 import type { PartialMatch } from './condition-kind.ts';
 import type { MailFacts, PersonFacts, RecipientFacts } from './facts.ts';
 import { compileOperand, namedLists } from './named-lists.ts';
+import { isEnabled } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
 import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
 
@@ -19,7 +20,7 @@ export interface UserCondition {
 /** Evaluates every group and attribute condition as if the user were both the sender and the recipient of a message. */
 export function userConditions(ruleSet: RuleSet, person: PersonFacts): UserCondition[] {
   const definitions = definitionsOf(ruleSet);
-  return ruleSet.rules.flatMap(({ name: rule, when }) =>
+  return ruleSet.rules.filter(isEnabled).flatMap(({ name: rule, when }) =>
     singleConditionsIn(when)
       .filter((c) => 'group' in c || 'attribute' in c)
       .map((condition) => ({ rule, condition, answer: evaluate(condition, definitions, person) })),
@@ -33,7 +34,7 @@ function evaluate(condition: SingleCondition, definitions: Definitions, person: 
   return matches ? 'always' : 'never';
 }
 
-/** The user groups that a rule set refers to anywhere in its conditions. */
+/** The user groups that a rule set refers to anywhere in its conditions, even in disabled rules. */
 export function referencedGroups({ rules, lists }: RuleSet): Matcher {
   const named = namedLists(lists);
   const tests = rules

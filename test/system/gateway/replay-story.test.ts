@@ -10,7 +10,11 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
-import type { DraftComparison, Replay } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import type {
+  DraftComparison,
+  Replay,
+  RuleHits,
+} from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { addOurDomain } from '../../support/gateway/our-domain.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
@@ -123,6 +127,16 @@ describe('past decisions', () => {
     const spoolId = ids.get('canary-two')!;
     const { mail } = await gateway.admin.query<MailStory>('mails.get', { spoolId });
     assert.equal(mail?.looks[0]?.by, 'cli');
+  });
+
+  it('are counted for each published rule', async () => {
+    const { rules, silent } = await gateway.admin.query<RuleHits>('decisions.hits', {});
+    assert.deepEqual(silent, []);
+    for (const { rule, messages } of rules) {
+      const { rows } = await gateway.admin.query<{ rows: unknown[] }>('mails.list', { rule });
+      assert.equal(messages, rows.length, rule);
+    }
+    assert.ok(rules.some(({ messages }) => messages > 0));
   });
 
   it('show what a draft would have changed, most serious first', async () => {

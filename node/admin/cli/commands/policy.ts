@@ -97,13 +97,18 @@ export const commands: Commands = {
 
   'policy publish': command({
     summary: 'Publish the draft; it applies to all mail from now on',
+    details:
+      'It warns if recent messages would lose protection. To see this beforehand, run `policy compare`.',
     options: { organisation, reason },
     async run({ api, print }, input) {
       const { version, draft } = await api.policy.state.query({ organisation: input.organisation });
+      const { comparison, lines } = await previewDraft(api, input.organisation);
       await api.policy.publish.mutate({ ...input, version });
       print(
-        { published: true },
+        { published: true, comparison },
         'published',
+        lines,
+        comparison && lossWarnings(comparison).length > 0 && 'To undo this, run sealgate policy rollback.',
         draft?.problems.map(({ path, message }) => `!  ${path}: ${printable(message)}`),
         draft?.gaps.map(describeGap),
       );
@@ -125,8 +130,10 @@ export const commands: Commands = {
     args: { fromMs: arg(time) },
     options: { organisation, reason },
     async run({ api, print }, { fromMs, ...input }) {
-      await api.policy.schedule.mutate({ ...(await withVersion(api, input)), fromMs });
-      print({ fromMs }, `the draft takes effect at ${formatTime(fromMs)} UTC`);
+      const request = await withVersion(api, input);
+      const { comparison, lines } = await previewDraft(api, input.organisation);
+      await api.policy.schedule.mutate({ ...request, fromMs });
+      print({ fromMs, comparison }, `the draft takes effect at ${formatTime(fromMs)} UTC`, lines);
     },
   }),
 
@@ -162,10 +169,27 @@ export const commands: Commands = {
     options: {
       last: option(integer(1), 'Number of messages to compare (default: 1000)'),
       days: option(integer(1), 'Only messages from the last N days'),
+      organisation,
     },
-    async run({ api, print }, { last, days }) {
-      const comparison = await api.decisions.compare.mutate({ mailsMax: last, days });
+    async run({ api, print }, { last, days, organisation }) {
+      const comparison = await api.decisions.compare.mutate({ organisation, mailsMax: last, days });
       print(comparison, formatComparison(comparison));
+    },
+  }),
+
+  'policy hits': command({
+    summary: 'Show how many messages each rule decided in the last 7 days',
+    options: { organisation },
+    async run({ api, print }, input) {
+      const hits = await api.decisions.hits.query(input);
+      print(
+        hits,
+        table(hits.rules, {
+          rule: ({ rule }) => printable(rule),
+          messages: ({ messages, isCapped }) => `${messages}${isCapped ? '+' : ''}`,
+        }),
+        hits.silent.map(notResponding),
+      );
     },
   }),
 
@@ -222,24 +246,42 @@ const EFFECTS: Readonly<Record<Comparison['groups'][number]['effect'], string>> 
   rule: 'same result from another rule',
 };
 
-function formatComparison({
-  mails,
-  recipients,
-  sinceMs,
-  changed,
-  groups,
-  unknown,
-  silent: unreachable,
-  keptDays: retentionDays,
-}: Comparison): Lines {
+const notResponding = (name: string): string =>
+  `!  ${name} is not responding: its messages are missing here.`;
+
+const lossWarnings = ({ lost: { encryption, signature } }: Comparison): string[] =>
+  Object.entries({ encrypted: encryption, signed: signature })
+    .filter(([, count]) => count > 0)
+    .map(
+      ([how, count]) =>
+        `!  LOST PROTECTION: mail to ${plural(count, 'recipient')} was ${how} and would no longer be`,
+    );
+
+/** A comparison that fails is reported, but does not prevent publishing: the new rules may be urgent. */
+async function previewDraft(
+  api: Api,
+  organisation: string | undefined,
+): Promise<{ comparison: Comparison | null; lines: Lines }> {
+  try {
+    const comparison = await api.decisions.compare.mutate({ organisation });
+    return { comparison, lines: formatComparison(comparison) };
+  } catch (error) {
+    const why = printable((error as Error).message);
+    return { comparison: null, lines: `!  the effect on recent messages is unknown: ${why}` };
+  }
+}
+
+function formatComparison(comparison: Comparison): Lines {
+  const { mails, recipients, sinceMs, changed, groups, unknown, silent, keptDays } = comparison;
   const empty =
-    retentionDays === 0
+    keptDays === 0
       ? 'Decisions are not recorded (protect.decisionsKeptDays is 0).'
       : 'No messages have been processed yet.';
   return [
     mails === 0
       ? empty
       : `${plural(mails, 'message')} to ${plural(recipients, 'recipient')} since ${formatTime(sinceMs)}: ${changed} would be handled differently`,
+    lossWarnings(comparison),
     groups.map((group) => [
       `${group.recipients} ${EFFECTS[group.effect]}`,
       `  now:   ${group.from.rule ?? 'no rule'}: ${formatResult(group.from)}`,
@@ -251,7 +293,7 @@ function formatComparison({
       (one) =>
         `!  ${plural(one.recipients, 'recipient')}: unknown, because ${describeMissingFact(one.asked)}`,
     ),
-    unreachable.map((name) => `!  ${name} is not responding: its messages are missing here.`),
+    silent.map(notResponding),
   ];
 }
 

@@ -12,6 +12,7 @@ import {
 import type { CertificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import type { CertificateRow } from '#node/admin/features/pki/certificates/certificates-types.ts';
 import type { PolicyService } from '#node/admin/features/policy/rules/policy-service.ts';
+import type { RuleSetOwner } from '#node/admin/features/policy/rules/policy-types.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { paginate } from '#node/admin/server/api/service-deps.ts';
@@ -46,12 +47,10 @@ export function scopedServices(
       deputies: scopedDelegates(services.deputies, scope),
       certificates: scopedCertificates(services.certificates, scope),
       policy: scopedPolicy(services.policy, scope),
-      reports: {
-        async monthly(request) {
-          if ((request.organisation ?? organisation) !== organisation)
-            throw notFound('There is no organisation with this name.');
-          return services.reports.monthly({ ...request, organisation });
-        },
+      reports: { monthly: async (request) => services.reports.monthly(pinnedTo(scope, request)) },
+      decisions: {
+        hits: async (request) => services.decisions.hits(pinnedTo(scope, request)),
+        compare: async (request) => services.decisions.compare(pinnedTo(scope, request)),
       },
       pdf: scopedPdf(services.pdf, scope),
       audit: auditService(ledger, models, (event) => concernsOrganisation(event, scope, models)),
@@ -115,13 +114,15 @@ function concernsOrganisation(
   }
 }
 
-/** The policy service, pinned to one organisation's rule set. */
-function scopedPolicy(policy: PolicyService, { organisation }: Scope): PolicyService {
-  const scoped = <R extends { readonly organisation?: string | undefined }>(request: R) => {
-    if (request.organisation !== undefined && request.organisation !== organisation)
-      throw notFound('There is no organisation with this name.');
-    return { ...request, organisation };
-  };
+/** Pins a request to the organisation. */
+function pinnedTo<R extends RuleSetOwner>({ organisation }: Scope, request: R) {
+  if (request.organisation !== undefined && request.organisation !== organisation)
+    throw notFound('There is no organisation with this name.');
+  return { ...request, organisation };
+}
+
+function scopedPolicy(policy: PolicyService, scope: Scope): PolicyService {
+  const scoped = <R extends RuleSetOwner>(request: R) => pinnedTo(scope, request);
   return {
     state: async (request = {}) => policy.state(scoped(request)),
     saveDraft: async (request, by) => policy.saveDraft(scoped(request), by),

@@ -18,13 +18,14 @@ import { isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 import { formatTimeKey, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
+import { countRuleHits, type RuleHitCount } from './rule-hits.ts';
 import { withRecords } from './trace-parts.ts';
 import type { Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord } from './trace-records.ts';
 import { searchTraces, type TraceMatches, type TraceSearch, termPrefix } from './trace-search.ts';
 import { termsOf } from './trace-terms.ts';
 
-const FORMAT = '2'; // Version of the key layout.
+const FORMAT = '3'; // Version of the key layout.
 const FOLLOW_MS = 2_000; // Only keeps the backlog small for the next query.
 const PRUNE_ROWS_MAX = 20_000; // Per iterator, because LevelDB retains deleted data while one is open.
 const PRUNE_EVERY_MS = 3_600_000;
@@ -38,6 +39,7 @@ export interface TraceIndex {
   find(request: TraceSearch): Promise<TraceMatches>;
   /** The local records of these messages. Unknown messages are omitted. */
   parts(spoolIds: readonly string[]): Promise<readonly KnownParts[]>;
+  ruleHits(sinceMs: number): Promise<RuleHitCount[]>;
   close(): Promise<void>;
 }
 
@@ -97,6 +99,10 @@ export async function openTraceIndex(
       return spoolIds.flatMap((spoolId, i) =>
         stored[i] === undefined ? [] : [{ spoolId, parts: JSON.parse(stored[i]) as MailParts }],
       );
+    },
+    async ruleHits(sinceMs) {
+      await catchUp();
+      return countRuleHits(store, sinceMs);
     },
     async close() {
       clearInterval(follow);

@@ -13,6 +13,7 @@ import { INACTIVE_MAX, inactiveSummarySchema } from '#node/pki/validation/inacti
 import { AUTHORITIES_MAX, seenSchema } from '#node/pki/validation/untrusted-authorities.ts';
 import { flowQuerySchema, flowStepsSchema } from './flow-steps.ts';
 import { MAIL_STATES } from './message-status.ts';
+import { ruleHitCountSchema } from './rule-hits.ts';
 import { mailPartsSchema } from './trace-records.ts';
 import { PROTECTION_FILTERS } from './trace-terms.ts';
 
@@ -57,9 +58,12 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
     spoolId,
     aroundMs: z.array(z.number()).max(DECISION_TIMES_MAX),
   }),
+  z.strictObject({ ask: z.literal('rule-hits'), sinceMs: z.number().int().nonnegative() }),
   /** What the draft rules would change for the newest messages. `version` is that of the rule set's stream. */
   z.strictObject({
     ask: z.literal('try-draft'),
+    /** Absent for the shared rule set. */
+    organisation: z.string().max(TEXT_CHARS_MAX).optional(),
     version: z.number().int(),
     mailsMax: z.number().int().positive(),
     sinceMs: z.number(),
@@ -86,6 +90,8 @@ const sourceSchema = z.object({
   flow: flowStepsSchema.optional(),
   /** For `decisions`. */
   records: z.array(z.string()).optional(),
+  /** For `rule-hits`. */
+  hits: z.array(ruleHitCountSchema).optional(),
   /** For `try-draft`. Absent if that gateway does not have the draft yet. */
   tried: z.custom<TriedMails>(isDraftTrialResult).optional(),
 });

@@ -1,5 +1,6 @@
 /** The search terms of a message: pairs of field and lower-case value. Pure. */
 
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { buildTrace } from './build-trace.ts';
 import type { MailParts } from './trace-records.ts';
 
@@ -25,8 +26,8 @@ export const protectionTerms = (word: ProtectionFilter): string[] => {
   return protections.map((protection) => termOf('left', protection));
 };
 
-/** `from`, `to`: an address or `@domain`. `server`: the next hop's name or address. */
-export type TermField = 'from' | 'to' | 'message' | 'server' | 'rule' | 'left' | 'state';
+/** `from`, `to`: an address or `@domain`. `server`: the next hop's name or address. `hit`: see rule-hits.ts. */
+export type TermField = 'from' | 'to' | 'message' | 'server' | 'rule' | 'hit' | 'left' | 'state';
 
 /** The fields that a bare search word is matched against. */
 export const WORD_FIELDS: readonly TermField[] = ['from', 'to', 'message', 'server'];
@@ -59,8 +60,9 @@ export function termsOf(parts: MailParts): Set<string> {
   for (const address of recipients) addAddress('to', address);
   add('message', bareMessageId(decided?.messageId ?? ''));
   for (const digest of decided?.ciphertexts ?? []) add('message', digest);
-  for (const { rule, copies } of decided?.recipients ?? []) {
+  for (const { rule, ruleBook, copies } of decided?.recipients ?? []) {
     add('rule', rule);
+    if (rule !== null) add('hit', `${ruleBook?.organisation ?? FIRST_ORGANISATION} ${rule}`);
     for (const { protection } of copies) add('left', protectionKindOf(protection));
   }
   for (const { nextHop } of sent) {
@@ -80,7 +82,7 @@ export function protectionKindOf(protection: string): ProtectionKind {
   return protection === 'clear' ? 'clear' : 'untouched';
 }
 
-function normaliseValue(value: string): string {
+export function normaliseValue(value: string): string {
   return value
     .toLowerCase()
     .replace(/[\u0000-\u001f\uffff]/g, '')

@@ -1,6 +1,6 @@
-/** Procedures for past decisions: replaying one, and testing the draft rules against recent ones. */
+/** Procedures for past decisions: replaying one, counting them by rule, and testing the draft rules against recent ones. */
 import { z } from 'zod';
-import { actorOf, read, router } from '#node/admin/server/api/trpc.ts';
+import { actorOf, organisationName, read, router } from '#node/admin/server/api/trpc.ts';
 import { RETENTION_DAYS_MAX } from '#node/platform/config/retention.ts';
 
 const ID_CHARS_MAX = 100;
@@ -13,9 +13,15 @@ export const decisionsRouter = router({
     .input(z.strictObject({ spoolId: z.string().min(1).max(ID_CHARS_MAX) }))
     .mutation(({ ctx, input }) => ctx.services.decisions.replay(input, actorOf(ctx, ''))),
 
-  compare: read({ access: 'rules', scope: 'gateway', past: false, discloses: 'nothing' })
+  /** How many messages each published rule decided in the last seven days, on all gateways. */
+  hits: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
+    .input(z.strictObject({ organisation: organisationName.optional() }))
+    .query(({ ctx, input }) => ctx.services.decisions.hits(input)),
+
+  compare: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
     .input(
       z.strictObject({
+        organisation: organisationName.optional(),
         mailsMax: z.number().int().min(1).max(MAILS_MAX).default(1000),
         days: z.number().int().min(1).max(RETENTION_DAYS_MAX).default(DEFAULT_DAYS),
       }),

@@ -1,5 +1,5 @@
 /**
- * Replays decisions and tests the draft against past messages, using all gateways' decision records and the rule sets
+ * Replays decisions, counts them by rule and tests the draft against past messages, using all gateways' decision records and the rule sets
  * in the event log.
  */
 
@@ -10,13 +10,20 @@ import type { ClusterTraces, QueryGateways } from '#node/admin/features/mail/mes
 import type { MailTrace } from '#node/admin/features/mail/messages/trace-model.ts';
 import { DECISION_TIMES_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
 import type { AccessRecord } from '#node/admin/features/mail/messages/trace-records.ts';
-import { type Change, EFFECTS } from '#node/admin/features/policy/records/changed-decision.ts';
+import { normaliseValue } from '#node/admin/features/mail/messages/trace-terms.ts';
+import {
+  type Change,
+  EFFECTS,
+  type Loss,
+  lossesOf,
+} from '#node/admin/features/policy/records/changed-decision.ts';
 import type { RecordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import type { ReplayedDecision } from '#node/admin/features/policy/records/replay-decision.ts';
 import type { TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
 import { ruleSetAt } from '#node/admin/features/policy/rules/policy-service.ts';
+import type { RuleSetOwner } from '#node/admin/features/policy/rules/policy-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { knownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 
 export interface Replay {
@@ -50,6 +57,8 @@ export interface DraftComparison {
   /** When the oldest of them was decided; null if there are none. */
   readonly sinceMs: number | null;
   readonly changed: number;
+  /** The number of recipients whose mail was encrypted or signed, and would be delivered without that protection. */
+  readonly lost: Readonly<Record<Loss, number>>;
   /** Most important first. */
   readonly groups: readonly ComparedGroup[];
   /** Recipients for whom the draft needs a fact that was not recorded, grouped by that fact. */
@@ -60,6 +69,16 @@ export interface DraftComparison {
   readonly keptDays: number;
 }
 
+export interface RuleHits {
+  /** The start of the period. */
+  readonly sinceMs: number;
+  /** For each published rule, the number of messages that it decided. `isCapped` if there were more. */
+  readonly rules: readonly { readonly rule: string; readonly messages: number; readonly isCapped: boolean }[];
+  /** Gateways that did not respond, and whose messages are missing. */
+  readonly silent: readonly string[];
+}
+
+const HITS_DAYS = 7;
 const EXAMPLES_MAX = 5;
 const GROUPS_MAX = 200; // More than anyone reads; the totals still cover all groups.
 
@@ -76,13 +95,16 @@ export function mergeTrials(
   const isInRange = ({ atMs }: { readonly atMs: number }): boolean => sinceMs !== null && atMs >= sinceMs;
   const groups = new Map<string, ComparedGroup>();
   let changed = 0;
+  const lost = { encryption: 0, signature: 0 };
   for (const { changes, changed: found } of tried) {
     for (const { change: index, looksForKey, ...example } of found.filter(isInRange)) {
       const change = changes[index]!;
       // Without the codes, which gateways of earlier versions do not send.
       const { effect, from, to } = change;
-      const key = JSON.stringify([effect, from.rule, from.result, to.rule, to.result]);
-      const group = groups.get(key) ?? { ...change, recipients: 0, looksForKey: 0, examples: [] };
+      const loses = lossesOf(change);
+      for (const loss of loses) lost[loss] += 1;
+      const key = JSON.stringify([effect, loses, from.rule, from.result, to.rule, to.result]);
+      const group = groups.get(key) ?? { ...change, loses, recipients: 0, looksForKey: 0, examples: [] };
       groups.set(key, {
         ...group,
         recipients: group.recipients + 1,
@@ -100,6 +122,7 @@ export function mergeTrials(
     recipients: mails.reduce((sum, [, recipients]) => sum + recipients, 0),
     sinceMs,
     changed,
+    lost,
     groups: [...groups.values()].sort(byImportance).slice(0, GROUPS_MAX),
     unknown: [...unknown].map(([fact, recipients]) => ({ asked: fact, recipients })),
   };
@@ -108,8 +131,12 @@ export function mergeTrials(
 const newest = (examples: ComparedGroup['examples']): ComparedGroup['examples'] =>
   examples.toSorted((a, b) => b.atMs - a.atMs).slice(0, EXAMPLES_MAX);
 
+/** Lost protection ranks directly after unencrypted delivery. */
+const rankOf = ({ effect, loses = [] }: ComparedGroup): number =>
+  effect !== 'in-clear' && loses.length > 0 ? 0.5 : EFFECTS.indexOf(effect);
+
 const byImportance = (a: ComparedGroup, b: ComparedGroup): number =>
-  EFFECTS.indexOf(a.effect) - EFFECTS.indexOf(b.effect) || b.recipients - a.recipients;
+  rankOf(a) - rankOf(b) || b.recipients - a.recipients;
 
 const FIND_TIMEOUT_MS = 10_000; // Only a few files are opened.
 const COMPARE_TIMEOUT_MS = 60_000;
@@ -125,6 +152,9 @@ interface DecisionsDeps extends Pick<ServiceDeps, 'ledger' | 'models' | 'setting
 export type DecisionsService = ReturnType<typeof decisionsService>;
 
 export function decisionsService(deps: DecisionsDeps) {
+  const { policy } = deps.models;
+  const ownerOf = ({ organisation }: RuleSetOwner): string | null =>
+    organisation === undefined ? null : knownOrganisation(deps.models, organisation);
   return {
     /** The access is recorded in the message's trace. */
     async replay({ spoolId }: { spoolId: string }, by: Actor): Promise<Replay> {
@@ -156,12 +186,36 @@ export function decisionsService(deps: DecisionsDeps) {
         silent,
       };
     },
-    async compare({ mailsMax, days }: { mailsMax: number; days: number }): Promise<DraftComparison> {
-      const { published, draft, version } = deps.models.policy;
-      if (!published || !draft) throw new AdminRefusal('unknown', 'There is no draft.');
+    async hits(request: RuleSetOwner): Promise<RuleHits> {
+      const owner = ownerOf(request);
+      const sinceMs = deps.nowMs() - HITS_DAYS * DAY_MS;
+      const responses = await deps.queryGateways({ ask: 'rule-hits', sinceMs }, FIND_TIMEOUT_MS);
+      const counts = responses
+        .flatMap(({ sources }) => sources?.[0]?.hits ?? [])
+        .filter(({ organisation }) =>
+          owner === null ? policy.of(organisation).published === null : organisation === owner,
+        );
+      const byRule = Map.groupBy(counts, ({ rule }) => rule);
+      const rules = (policy.of(owner).published ?? policy.published)?.book.rules ?? [];
+      return {
+        sinceMs,
+        rules: rules.map(({ name }) => {
+          const found = byRule.get(normaliseValue(name)) ?? [];
+          const messages = found.reduce((sum, one) => sum + one.messages, 0);
+          return { rule: name, messages, isCapped: found.some(({ isCapped }) => isCapped) };
+        }),
+        silent: responses.filter(({ sources }) => !sources?.[0]?.hits).map(({ name }) => name),
+      };
+    },
+    async compare(request: RuleSetOwner & { mailsMax: number; days: number }): Promise<DraftComparison> {
+      const { mailsMax, days } = request;
+      const owner = ownerOf(request);
+      const { published, draft, version } = policy.of(owner);
+      if (!draft) throw new AdminRefusal('unknown', 'There is no draft.');
+      if (!published && !policy.published) throw new AdminRefusal('unknown', 'No rules are published.');
       const sinceMs = deps.nowMs() - days * DAY_MS;
       const responses = await deps.queryGateways(
-        { ask: 'try-draft', version, mailsMax, sinceMs },
+        { ask: 'try-draft', ...(owner !== null && { organisation: owner }), version, mailsMax, sinceMs },
         COMPARE_TIMEOUT_MS,
       );
       const tried = responses.map(({ name, sources }) => ({ name, mails: sources?.[0]?.tried }));

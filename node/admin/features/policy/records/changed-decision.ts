@@ -1,7 +1,7 @@
 /** Describes and ranks how another rule set would change a past decision for one recipient. Pure. */
 
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
 import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
 import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
@@ -27,8 +27,12 @@ interface DecisionSummary extends PlanResult {
   readonly rule: string | null;
 }
 
+export type Loss = 'encryption' | 'signature';
+
 export interface Change {
   readonly effect: Effect;
+  /** The protection that the message had and would be delivered without. Gateways of earlier versions omit it. */
+  readonly loses?: readonly Loss[];
   readonly from: DecisionSummary;
   readonly to: DecisionSummary;
 }
@@ -50,7 +54,39 @@ export function changeBetween(
   const effect = isSame
     ? 'rule'
     : effectOf(before, after, mail, recipient, others, from.result === to.result);
-  return { effect, from, to };
+  return { effect, loses: lossesBetween(before, after, mail, effect), from, to };
+}
+
+function lossesBetween(before: RecipientPlan, after: RecipientPlan, mail: MailFacts, effect: Effect): Loss[] {
+  /** Compares the copies for each address. A new copy, such as one for an archive, loses nothing. */
+  const drops = (has: (copy: Copy) => boolean, lacks: (copy: Copy) => boolean): boolean =>
+    after.copies.some(
+      (copy) => lacks(copy) && before.copies.some((old) => old.deliverTo === copy.deliverTo && has(old)),
+    );
+  const isEncrypted = ({ protection }: Copy): boolean => protection.encrypt !== null;
+  const isSigned = ({ protection }: Copy): boolean => protection.sign !== null;
+  const losesEncryption =
+    (effect === 'in-clear' && before.copies.some(isEncrypted)) ||
+    drops(isEncrypted, (copy) => !isEncrypted(copy) && (!mail.isEncrypted || copy.decrypt));
+  // A webmail message never leaves the gateway, and is never signed.
+  const losesSignature = drops(isSigned, (copy) => !isSigned(copy) && copy.protection.encrypt !== 'webmail');
+  return [
+    ...(losesEncryption ? ['encryption' as const] : []),
+    ...(losesSignature ? ['signature' as const] : []),
+  ];
+}
+
+/** For a change that a gateway of an earlier version reported, this relies on the fixed wording of the results. */
+export function lossesOf({ loses, effect, from, to }: Change): readonly Loss[] {
+  if (loses) return loses;
+  const SIGNED = /(?:^|; )(?:signed by|encrypted [^;]*signed)/;
+  const isDelivered = !/^(?:held|back to the sender|deleted|into the mailbox)/.test(to.result);
+  return [
+    ...(effect === 'in-clear' && /(?:^|; )(?:encrypted|into the mailbox)/.test(from.result)
+      ? ['encryption' as const]
+      : []),
+    ...(isDelivered && SIGNED.test(from.result) && !SIGNED.test(to.result) ? ['signature' as const] : []),
+  ];
 }
 
 const summaryOf = (plan: RecipientPlan): DecisionSummary => ({ rule: plan.rule, ...describePlan(plan) });

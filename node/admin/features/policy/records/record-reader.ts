@@ -52,17 +52,20 @@ export function localRecords(
     ],
     /** Resolves to undefined if this version of the draft has not arrived. */
     async tryDraft(trial: {
+      organisation?: string | undefined;
       version: number;
       mailsMax: number;
       sinceMs: number;
     }): Promise<TriedMails | undefined> {
-      const { version, mailsMax, sinceMs } = trial;
+      const { organisation, version, mailsMax, sinceMs } = trial;
+      const saved = () => policy.of(organisation ?? null);
       const untilMs = performance.now() + DRAFT_WAIT_MS;
-      while (policy.version < version && performance.now() < untilMs) await wait(POLL_MS);
-      const { published, draft } = policy;
-      if (policy.version !== version || !published || !draft) return undefined;
+      while (saved().version < version && performance.now() < untilMs) await wait(POLL_MS);
+      const { draft } = saved();
+      const published = saved().published ?? policy.published;
+      if (saved().version !== version || !published || !draft) return undefined;
       const others = organisations.names().filter((name) => policy.of(name).published !== null);
-      const ruleSets = { published: published.book, draft: draft.book, others };
+      const ruleSets = { published: published.book, draft: draft.book, others, organisation };
       return reader.run('try', { ...ruleSets, mailsMax, sinceMs });
     },
   };

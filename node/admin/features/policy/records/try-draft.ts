@@ -13,8 +13,9 @@ import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { NotRecorded } from '#domain/policy/recorded-facts.ts';
 import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
 import { requiredKeys } from '#domain/policy/required-keys.ts';
+import { isEnabled } from '#domain/policy/rule.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
-import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
+import { schemaOfVocabulary } from '#domain/policy/rule-set-record.ts';
 import { commandsGiven } from '#domain/policy/subject-commands.ts';
 import { type Change, changeBetween } from './changed-decision.ts';
 
@@ -25,6 +26,8 @@ export interface DraftTrial {
   readonly draft: RuleSet;
   /** Organisations with their own rules, to which the draft does not apply. */
   readonly others: readonly string[];
+  /** The organisation that owns the draft. Only its messages are examined. */
+  readonly organisation?: string | undefined;
   readonly mailsMax: number;
   readonly sinceMs: number;
 }
@@ -70,10 +73,10 @@ const prepare = (ruleSet: RuleSet): PreparedRuleSet => ({
   commands: effectiveCommands(ruleSet.commands),
 });
 
-export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: DraftTrial) {
+export function draftEvaluator({ published, draft, others, organisation, mailsMax, sinceMs }: DraftTrial) {
   const current = prepare(published);
   const drafted = prepare(draft);
-  const schema = schemaOfRuleSet(draft);
+  const schema = schemaOfVocabulary({ ...draft, rules: draft.rules.filter(isEnabled) });
   const mails = new Map<string, [atMs: number, recipients: number]>();
   const changes = new Map<string, { readonly index: number; readonly change: Change }>();
   /** Keyed by message and recipient. For a message released from quarantine, the first decision counts. */
@@ -88,10 +91,13 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
     return known.index;
   };
 
+  const applies = (owner = ''): boolean =>
+    organisation === undefined ? !others.includes(owner) : owner === organisation;
+
   function compare(record: DecisionRecord): void {
     const { spoolId, atMs, view, ruleBooks } = record;
     for (const [index, recipient] of view.recipients.entries()) {
-      if (others.includes(ruleBooks[index]?.organisation ?? '')) continue;
+      if (!applies(ruleBooks[index]?.organisation)) continue;
       const recipientRef = { atMs, spoolId, recipient: recipient.address };
       const key = `${spoolId} ${recipient.address}`;
       changed.delete(key);
@@ -129,8 +135,11 @@ export function draftEvaluator({ published, draft, others, mailsMax, sinceMs }: 
       if (record.atMs < sinceMs) return false;
       const known = mails.get(record.spoolId);
       if (!known && (mails.size >= mailsMax || recipients >= RECIPIENTS_MAX)) return false;
-      const count = record.view.recipients.length;
-      recipients += count;
+      recipients += record.view.recipients.length;
+      const count = record.view.recipients.filter((_, i) =>
+        applies(record.ruleBooks[i]?.organisation),
+      ).length;
+      if (count === 0) return true;
       // A quarantined part is decided again for its own recipients only.
       mails.set(record.spoolId, [record.atMs, Math.max(count, known?.[1] ?? 0)]);
       if (!record.view.isPortalCopy) compare(record);

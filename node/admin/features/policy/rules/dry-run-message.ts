@@ -37,13 +37,16 @@ interface RawMessage {
   readonly recipients: readonly string[];
 }
 
+/** `sender` is undefined if the header names no usable address, as in an Outlook draft. */
+type MessageFile = Omit<RawMessage, 'sender'> & { readonly sender: string | null | undefined };
+
 /** The signature of Outlook .msg files (MS-CFB §2.2). */
 const OUTLOOK = Buffer.from('d0cf11e0a1b11ae1', 'hex');
 
 const UTF8_BOM = Buffer.from('efbbbf', 'hex');
 
 /** Returns an error text if the file is not usable. */
-export function readMessageFile(input: Uint8Array): RawMessage | string {
+export function readMessageFile(input: Uint8Array): MessageFile | string {
   // An editor may have added a BOM.
   const file = UTF8_BOM.equals(input.subarray(0, UTF8_BOM.length)) ? input.subarray(UTF8_BOM.length) : input;
   if (file.length === 0) return 'The file is empty.';
@@ -61,9 +64,9 @@ export function readMessageFile(input: Uint8Array): RawMessage | string {
 }
 
 /** The envelope sender from Return-Path (RFC 5321 §4.4), or else the author. */
-function senderIn(header: Header): string | null {
+function senderIn(header: Header): MessageFile['sender'] {
   if (firstValue(header, 'return-path')?.trim() === '<>') return null;
-  return addressesIn(header, ['return-path'])[0] ?? addressesIn(header, ['from'])[0] ?? null;
+  return addressesIn(header, ['return-path'])[0] ?? addressesIn(header, ['from'])[0];
 }
 
 export interface DryRunRequest {
@@ -165,7 +168,9 @@ function fileInput({ bytes, sender, recipients }: DryRunFile): RawMessage | stri
   if (typeof file === 'string') return file;
   const to = recipients.length > 0 ? recipients : file.recipients;
   if (to.length === 0) return 'The message has no recipients. Specify at least one to test with.';
-  return { octets: file.octets, sender: sender === '' ? file.sender : sender, recipients: to };
+  const from = sender === '' ? file.sender : sender;
+  if (from === undefined) return 'The message has no usable From address. Specify the sender to test with.';
+  return { octets: file.octets, sender: from, recipients: to };
 }
 
 /** Prepends the header fields that `receive` adds. */

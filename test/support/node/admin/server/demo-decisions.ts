@@ -53,9 +53,11 @@ const comparison: DraftComparison = {
   recipients: 1340,
   sinceMs: AT_MS,
   changed: 15,
+  lost: { encryption: 3, signature: 3 },
   groups: [
     {
       effect: 'in-clear',
+      loses: ['encryption', 'signature'],
       from: {
         rule: 'Outgoing',
         result: 'encrypted by smime, signed',
@@ -86,5 +88,10 @@ const comparison: DraftComparison = {
 
 export const demoDecisions: DecisionsService = {
   replay: async () => replay,
+  hits: async () => ({
+    sinceMs: AT_MS,
+    rules: [{ rule: 'Outgoing', messages: 1280, isCapped: false }],
+    silent: [],
+  }),
   compare: async () => comparison,
 };

@@ -7,8 +7,13 @@ import { decideAndRecord, parseDecision, serialiseDecision } from '#domain/polic
 import type { PersonFacts } from '#domain/policy/facts.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_SCHEMA } from '#domain/policy/rule-set-record.ts';
+import { lossesOf } from '#node/admin/features/policy/records/changed-decision.ts';
 import { replayDecision } from '#node/admin/features/policy/records/replay-decision.ts';
-import { draftEvaluator, type TriedMails } from '#node/admin/features/policy/records/try-draft.ts';
+import {
+  type DraftTrial,
+  draftEvaluator,
+  type TriedMails,
+} from '#node/admin/features/policy/records/try-draft.ts';
 
 const bob = 'bob@partner.example';
 const alice = 'alice@example.org';
@@ -24,8 +29,13 @@ function bookOf(...actions: object[]): RuleSet {
   return read.book;
 }
 
-function tried(zone: 'inside' | 'outside', draft: RuleSet, senderPerson?: PersonFacts): TriedMails {
-  const published = bookOf(encrypt);
+function tried(
+  zone: 'inside' | 'outside',
+  draft: RuleSet,
+  senderPerson?: PersonFacts,
+  trial: Partial<DraftTrial> = {},
+): TriedMails {
+  const { published = bookOf(encrypt) } = trial;
   const inside = zone === 'inside';
   const recipient = { address: inside ? bob : alice, isOurs: !inside, enrolled: false, possible };
   const mail = {
@@ -46,7 +56,7 @@ function tried(zone: 'inside' | 'outside', draft: RuleSet, senderPerson?: Person
   const name = { spoolId: 'a', atMs: 1, position: '1', words: RULE_SET_SCHEMA };
   const ruleBooks = [{ organisation: 'first', position: '1' }];
   const line = serialiseDecision({ ...name, ruleBooks, ...decideAndRecord(() => compiled, view, []) });
-  const trier = draftEvaluator({ published, draft, others: [], mailsMax: 10, sinceMs: 0 });
+  const trier = draftEvaluator({ published, draft, others: [], mailsMax: 10, sinceMs: 0, ...trial });
   trier.take(line);
   return trier.result();
 }
@@ -58,6 +68,32 @@ it('reports that a message would be sent unencrypted, and nothing if nothing cha
   );
   assert.deepEqual(tried('inside', bookOf(encrypt)).changed, []);
   assert.notEqual(tried('outside', bookOf({ do: 'nothing' })).changes[0]?.effect, 'in-clear');
+});
+
+it('names the protection that a delivered message would lose, also from the report of an older gateway', () => {
+  const sign = { do: 'sign' };
+  const published = bookOf(sign, encrypt);
+  for (const [draft, lost] of [
+    [bookOf(encrypt), ['signature']],
+    [bookOf(sign), ['encryption']],
+    [bookOf({ do: 'nothing' }), ['encryption', 'signature']],
+    [bookOf({ do: 'hold', reason: 'signed by nobody' }), []],
+    [bookOf(sign, { ...encrypt, headers: 'hidden' }), []],
+  ] as const) {
+    const [change] = tried('inside', draft, undefined, { published }).changes;
+    const { loses, ...older } = change!;
+    assert.deepEqual([loses, lossesOf(older)], [lost, lost]);
+  }
+});
+
+it('examines and counts only the messages that the rule set governs', () => {
+  const counts = (trial: Partial<DraftTrial>): number[] => {
+    const { mails, changed } = tried('inside', bookOf({ do: 'nothing' }), undefined, trial);
+    return [mails.length, changed.length];
+  };
+  assert.deepEqual(counts({ organisation: 'first', others: ['first'] }), [1, 1]);
+  assert.deepEqual(counts({ organisation: 'town' }), [0, 0]);
+  assert.deepEqual(counts({ others: ['first'] }), [0, 0]);
 });
 
 it('has facts about a forwarding target who is also a recipient, as the replay does', () => {

@@ -1,7 +1,8 @@
 /** Parsing the message files that operators upload, and the errors for invalid ones. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readMessageFile } from '#node/admin/features/policy/rules/dry-run-message.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { dryRunMessage, readMessageFile } from '#node/admin/features/policy/rules/dry-run-message.ts';
 
 const read = (text: string) => {
   const file = readMessageFile(Buffer.from(text));
@@ -25,6 +26,28 @@ describe('a message file', () => {
       'bounce@x.example',
     );
     assert.equal(read('Return-Path: <>\nFrom: jo@example.org\n\nx').sender, null);
+  });
+
+  it('is not taken for a bounce if it has no usable sender', async () => {
+    for (const from of ['', 'From: Jo </O=EXCHANGE/OU=FIRST GROUP/CN=RECIPIENTS/CN=JO>\n']) {
+      const bytes = Buffer.from(`${from}To: a@x.example\nSubject: draft\n\nx`);
+      const mail = {
+        bytes,
+        sender: '',
+        recipients: [],
+        zone: 'inside',
+        listener: 'inside',
+        tls: false,
+      } as const;
+      const request = {
+        mail,
+        tried: { owner: null, book: DEFAULT_RULE_SET },
+        hostname: 'gw.example',
+        atMs: 0,
+      };
+      const result = await dryRunMessage(request, () => assert.fail('no rule may be evaluated'));
+      assert.match(result.kind === 'refused' ? result.reason : '', /Specify the sender/);
+    }
   });
 
   it('may begin with a UTF-8 byte-order mark', () => {

@@ -1,0 +1,69 @@
+/** A disabled rule stays in the rule set, but no decision, explanation or check sees it. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { encodeEvent } from '#domain/kernel/decider.ts';
+import { formatOf } from '#domain/kernel/log-format.ts';
+import { chooseRule, compileRuleSet } from '#domain/policy/compile.ts';
+import { coverageGaps } from '#domain/policy/coverage.ts';
+import { explainRules } from '#domain/policy/explain.ts';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { copyRecipients } from '#domain/policy/referenced-addresses.ts';
+import type { Rule } from '#domain/policy/rule.ts';
+import { ruleOnlyRecipients } from '#domain/policy/rule-only-recipients.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
+import { ruleSetDecider } from '#domain/policy/rule-set-record.ts';
+
+const rule = (name: string, more: Partial<Rule> = {}): Rule => ({
+  name,
+  when: { always: true },
+  passes: [{ actions: [{ do: 'nothing' }] }],
+  ...more,
+});
+const setOf = (...rules: Rule[]): RuleSet => ({ version: 1, commands: {}, rules });
+const redirect = (from: string, deliverTo: string, disabled = false): Rule =>
+  rule(from, { disabled, when: { recipient: from }, passes: [{ deliverTo, actions: [{ do: 'nothing' }] }] });
+const mail = { zone: 'inside' } as MailFacts;
+const recipient = { address: 'bob@partner.example', isOurs: false } as RecipientFacts;
+
+describe('a disabled rule', () => {
+  it('is skipped by the decision and by its explanation', () => {
+    for (const [disabled, deciding] of [
+      [true, 'second'],
+      [false, 'first'],
+    ] as const) {
+      const ruleSet = setOf(rule('first', { disabled }), rule('second'));
+      assert.equal(chooseRule(compileRuleSet(ruleSet), mail, recipient, [])?.rule.name, deciding);
+      assert.deepEqual(
+        explainRules(ruleSet, mail, recipient).map((one) => one.rule),
+        [deciding],
+      );
+    }
+  });
+
+  it('covers no mail and hides no rule, and warnings keep the positions of the others', () => {
+    const off = rule('off', { disabled: true });
+    assert.equal(coverageGaps(setOf(off)).length, 3);
+    const read = parseRuleSet(setOf(off, rule('all'), rule('hidden')));
+    assert.deepEqual('doubts' in read && read.doubts.map(({ path }) => path), ['rules.2.when']);
+  });
+
+  it('forms no loop, accepts no recipient and sends no copy', () => {
+    const [a, b] = ['a@example.org', 'b@example.org'];
+    assert.ok('problems' in parseRuleSet(setOf(redirect(a, b), redirect(b, a))));
+    const ruleSet = setOf(redirect(a, b), redirect(b, a, true));
+    assert.ok('book' in parseRuleSet(ruleSet));
+    assert.deepEqual([ruleOnlyRecipients(ruleSet), copyRecipients(ruleSet)], [[a], [b]]);
+  });
+
+  it('must still be valid', () => {
+    assert.ok('problems' in parseRuleSet(setOf(rule('x', { disabled: true, when: { command: 'gone' } }))));
+  });
+
+  it('is stored in a form that an older gateway refuses instead of applying the rule', () => {
+    const book = setOf(rule('off', { disabled: true }));
+    for (const type of ['RuleBookDraftSaved', 'RuleBookPublished'] as const) {
+      const event = encodeEvent(ruleSetDecider, { type, book, at: 1 });
+      assert.deepEqual([event.schema, formatOf(event)], [5, 4]);
+    }
+  });
+});
