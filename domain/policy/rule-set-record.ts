@@ -86,7 +86,7 @@ export interface RuleSetRecord {
 /** The rule set keys of schema version 1. */
 const OLD_KEYS: ReadonlySet<string> = new Set(['version', 'commands', 'weakCiphers', 'rules']);
 
-const schemaOfRuleSet = (ruleSet: RuleSet): number =>
+export const schemaOfRuleSet = (ruleSet: RuleSet): number =>
   ruleSet.rules.some(({ disabled }) => disabled !== undefined)
     ? WITH_DISABLED_RULES
     : schemaOfVocabulary(ruleSet);

@@ -78,6 +78,12 @@ const certificates = createRoute({
   validateSearch: textParams('search', 'kind'),
   component: lazy(() => import('../pages/certificates/list/certificates-page.tsx'), 'CertificatesPage'),
 });
+const policy = createRoute({
+  getParentRoute: () => root,
+  path: '/rules',
+  validateSearch: scalarParams('organisation', 'tab'),
+  component: lazy(() => import('../pages/policy/policy-page.tsx'), 'PolicyPage'),
+});
 const recovery = createRoute({
   getParentRoute: () => root,
   path: '/certificates/recovery',
@@ -242,7 +248,7 @@ export const router = createRouter({
     page('/external-users/$address', () => import('../pages/users/details/address-page.tsx'), 'AddressPage'),
     page('/domains', () => import('../pages/users/domains-page.tsx'), 'DomainsPage'),
     page('/domains/$domain', () => import('../pages/users/details/domain-page.tsx'), 'DomainPage'),
-    page('/rules', () => import('../pages/policy/policy-page.tsx'), 'PolicyPage'),
+    policy,
     page('/pdf', () => import('../pages/pdf/pdf-page.tsx'), 'PdfPage'),
     page('/webmail', () => import('../pages/webmail/webmail-page.tsx'), 'WebmailPage'),
     section('/mail-flow'),

@@ -6,6 +6,7 @@ import { api } from '../api/client.ts';
 import { SESSION_KEY } from '../api/query-client.ts';
 import type { SessionState } from '../api/types.ts';
 import { setTimeZone } from '../components/time-zone.ts';
+import { forgetUnsavedEdits } from './unsaved-edits.ts';
 
 export function useSessionQuery() {
   return useQuery({
@@ -36,6 +37,7 @@ export function useCan(): (procedure: string) => boolean {
 export function useSignOut(): () => Promise<void> {
   const client = useQueryClient();
   return async () => {
+    forgetUnsavedEdits(); // First, because the call fails if the session has already expired.
     await api.session.signOut.mutate();
     // Keep the session query: `AuthGate` observes it and would not notice a replacement.
     client.removeQueries({ predicate: ({ queryKey }) => queryKey[0] !== SESSION_KEY[0] });

@@ -35,6 +35,8 @@ interface DataTableProps<Row> extends TableProps<Row>, FrameProps {
   readonly bare?: boolean;
   /** The order of the rows has a meaning, so they cannot be sorted. */
   readonly ordered?: boolean;
+  /** Turns to the page with this row whenever the key changes or the row moves. */
+  readonly followKey?: string | undefined;
   /** If `rows` is only part of the data, a sentence that says which part it is and where to find the rest. */
   readonly truncationNote?: string | false;
 }
@@ -48,6 +50,12 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
   const isFiltered = view.search !== '' || Object.keys(view.filters).length > 0;
   const hasFields = isFiltered || rows.length > SHORT_LIST_ROWS_MAX;
   const matching = applyView(rows, columns, view);
+  const [followed, setFollowed] = useState(-1);
+  const position = props.followKey ? matching.findIndex((row) => props.rowKey(row) === props.followKey) : -1;
+  if (position !== followed) {
+    setFollowed(position);
+    if (position !== -1) setPage(Math.floor(position / PAGE_ROWS));
+  }
   const page = Math.max(0, Math.min(requestedPage, Math.ceil(matching.length / PAGE_ROWS) - 1));
   const onView = (change: Partial<ListView>): void => {
     setView({ ...view, ...change });

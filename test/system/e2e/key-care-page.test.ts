@@ -72,7 +72,7 @@ describe('the key store', () => {
 
   it('has the option for attached key files on the policy page', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Edit rules' }).click();
+    await page.getByRole('tab', { name: 'Settings' }).click();
     await page.getByRole('switch', { name: 'Remove them from the message' }).click();
     await stage.check('rules for all mails');
     await page.getByRole('button', { name: 'Save draft' }).click();

@@ -118,9 +118,11 @@ describe('the admin UI by keyboard alone', () => {
 
   it('adds a rule for HR, moves it, and publishes it', async () => {
     await open('Policy');
-    await keys.press(button('Edit rules'));
-    await keys.rest(page.locator('main *'));
-    await keys.press(button('Add rule at top'));
+    await keys.press(button('Add rule'));
+    await page.getByRole('menu').waitFor();
+    await page.keyboard.press('ArrowUp');
+    await keys.rest(page.getByRole('menuitem', { name: 'Custom rule' }));
+    await page.keyboard.press('Enter');
     await keys.rest(field('Rule name'));
     await keys.type(field('Rule name'), 'HR');
     await keys.press(button('Add condition'));
@@ -128,13 +130,19 @@ describe('the admin UI by keyboard alone', () => {
     await page.keyboard.type('Sender');
     await page.keyboard.press('Tab');
     await enter('hr-*@example.org');
+    await keys.press(button('Remove action'));
+    await keys.reach(page.getByRole('combobox', { name: 'Action', exact: true }));
+    await page.keyboard.type('Quarantine');
     await keys.press(button('Done'));
-    await keys.rest(page.locator('li.sg-rule').first());
+    await keys.rest(button('Add rule'));
     await keys.press(button('Move “HR” down'));
+    await button('2. HR').waitFor();
     await keys.rest(button('Move “HR” down'));
     await keys.press(button('Move “HR” up'));
-    await keys.press(button('Save draft'));
+    await button('1. HR').waitFor();
+    await keys.rest(button('Move “HR” up'));
     await keys.press(button('Publish'));
+    await page.getByText(/^Checked \d+ message/).waitFor();
     await giveReason();
   });
 
@@ -163,8 +171,6 @@ describe('the admin UI by keyboard alone', () => {
     await page.keyboard.press('Enter');
     await keys.rest(page.locator('nav *'));
     await open('Policy');
-    await keys.press(button('Edit rules'));
-    await keys.rest(page.locator('main *'));
     await keys.reach(page.locator('main :is(a, button, input, select):visible').last());
     assert.deepEqual(await keys.round('Shift+Tab'), []);
   });

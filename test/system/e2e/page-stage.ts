@@ -26,7 +26,7 @@ export interface PageStage {
   readonly built: string;
   /** Browser errors: a blocked style, a failed request, an exception. */
   readonly complaints: readonly string[];
-  signIn(): Promise<void>;
+  signIn(operator?: string): Promise<void>;
   /** Enters a reason in the open dialog, checks the dialog, presses its button and waits until it closes. */
   confirm(action: string): Promise<void>;
   accessible(name: string): Promise<void>;
@@ -55,9 +55,9 @@ export async function pageStage(realPorts: Partial<AdminServices> = {}): Promise
     web,
     built,
     complaints: heard(page, web.url),
-    async signIn() {
+    async signIn(operator = 'admin') {
       await page.goto(web.url);
-      await page.locator('input[autocomplete=username]').fill('admin');
+      await page.locator('input[autocomplete=username]').fill(operator);
       await page.locator('input[autocomplete=current-password]').fill(PASSWORD);
       await page.keyboard.press('Enter');
       await page.getByText('All systems operational').waitFor();

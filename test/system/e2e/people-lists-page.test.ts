@@ -119,16 +119,15 @@ describe('the lists on the Users page', () => {
   it('offer their groups in the rule editor', async () => {
     const { page } = stage;
     await page.goto(`${stage.web.url}/rules`);
-    await page.getByRole('button', { name: 'Edit rules' }).click();
-    await page.getByRole('button', { name: 'Add rule at top' }).click();
-    await page.getByLabel('Condition', { exact: true }).first().selectOption('group');
+    await page.getByRole('button', { name: 'Add rule' }).click();
+    await page.getByRole('menuitem', { name: 'for a group' }).click();
     await page.getByLabel('Groups').first().click();
     await page.getByRole('option', { name: 'HR team' }).click();
     await stage.accessible('rule about a group');
     await stage.shot('rule-group');
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Done' }).click();
-    await page.getByText('the sender is in the group HR team').first().waitFor();
+    await page.getByText('Sender’s group: HR team').first().waitFor();
   });
 });
 

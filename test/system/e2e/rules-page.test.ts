@@ -1,5 +1,5 @@
 /**
- * The rule editor in a real browser: from the cards and their source to a published rule set, and dry runs.
+ * The rule editor in a real browser: from the rule table and its source to a published rule set, and dry runs.
  *
  * @story
  */
@@ -22,40 +22,71 @@ describe('the policy page', () => {
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const shot = (name: string): Promise<void> => stage.shot(name);
 
-  it('takes a rule change from the cards to publication', async () => {
+  const press = (name: string): Promise<void> =>
+    page.getByRole('button', { name, exact: true }).last().click();
+  const tab = (name: string): Promise<void> => page.getByRole('tab', { name }).click();
+  const toggle = (rule: string) => page.getByRole('switch', { name: `Enable “${rule}”` });
+  const flip = (rule: string): Promise<void> => toggle(rule).locator('..').click();
+  const names = (): Promise<string[]> => page.locator('.sg-rule-name b').allTextContents();
+  async function add(template: string): Promise<void> {
+    await press('Add rule');
+    await page.getByRole('menuitem', { name: template }).click();
+  }
+  async function saveDraft(): Promise<void> {
+    await press('Save draft');
+    await page.getByText('There is an unpublished draft').waitFor();
+  }
+  async function discard(button: string): Promise<void> {
+    await press(button);
+    await page.getByRole('dialog').getByRole('button', { name: button }).click();
+    await page.getByRole('button', { name: button }).first().waitFor({ state: 'detached' });
+  }
+
+  it('takes a rule from the side panel to publication, and warns about lost protection', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Edit rules' }).click();
-    await page.getByRole('button', { name: 'Add rule at top' }).click();
+    const hits = page.getByRole('link', { name: /^1,280/ });
+    assert.match((await hits.getAttribute('href')) ?? '', /^\/mails\?.*rule=Outgoing/);
+    await add('Custom rule');
+    const actions = page.getByLabel('Action', { exact: true });
+    assert.deepEqual(
+      [await actions.first().inputValue(), await actions.last().inputValue()],
+      ['sign', 'encrypt'],
+    );
     await page.getByLabel('Rule name').fill('Confidential');
-    await page.getByRole('button', { name: 'Add condition' }).click();
-    await page.getByLabel('Condition', { exact: true }).last().selectOption('subjectContains');
-    await page.getByRole('button', { name: 'Add action' }).click();
-    await accessible('rule editor');
-    await shot('rule-editor');
-    await page.getByRole('button', { name: 'Save draft' }).click();
-    await page.getByText("'hold' must be the only action in its pass").first().waitFor();
+    await press('Add condition');
+    const condition = page.getByLabel('Condition', { exact: true }).last();
+    assert.equal(await condition.locator('> option').count(), 0, 'every condition is in a group');
+    await condition.selectOption('subjectContains');
+    await actions.first().selectOption('hold');
+    await press('Publish');
+    await page.getByRole('dialog').getByText("'hold' must be the only action in its pass").waitFor();
+    await stage.check('rule editor');
     await page.getByRole('button', { name: 'Remove action' }).last().click();
-    await page.getByText('Source (YAML)').click();
-    await page.getByLabel('Source (YAML)').last().waitFor();
+    await press('Done');
+    await tab('YAML');
+    const source = page.getByRole('textbox', { name: 'YAML' });
+    const yaml = await source.inputValue();
+    await source.fill(yaml.replace('do: hold', 'do: keep'));
+    await tab('Rules');
+    await page.getByText("unknown action 'keep'").waitFor();
     await accessible('rule source');
     await shot('rule-source');
-    await page.getByRole('button', { name: 'Save draft' }).click();
-    await page.getByText('There is an unpublished draft').waitFor();
-    await page.getByRole('tab', { name: 'Changes' }).click();
+    await source.fill(yaml);
+    await saveDraft();
+    await tab('Changes');
     await page.getByText('name: Confidential').waitFor();
-    await page.getByRole('button', { name: 'Compare' }).click();
-    await page.getByText('3 would be sent unencrypted').waitFor();
+    await page.getByText('Sent unencrypted: 3 recipients').waitFor();
     await page.getByText('The header field x-project was not recorded').waitFor();
-    await accessible('difference');
-    await shot('rule-difference');
-    await page.getByRole('button', { name: 'Publish', exact: true }).click();
-    await page.getByLabel('Reason').fill('the board asked for it');
-    await accessible('publish');
-    await shot('rule-publish');
-    await page.getByRole('dialog').getByRole('button', { name: 'Publish' }).click();
-    await page.getByText('There is an unpublished draft').waitFor({ state: 'detached' });
+    await stage.check('rule changes');
+    await press('Publish');
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText('Added at position 1: Confidential').waitFor();
+    await dialog.getByText('Checked 1,000 messages').waitFor();
+    await dialog.getByRole('alert').getByText('Mail would lose its encryption').waitFor();
+    await dialog.getByRole('alert').getByText('Mail would lose its signature').waitFor();
+    await stage.confirm('Publish anyway');
     assert.equal(web.state.published.rules[0]?.name, 'Confidential');
-    assert.equal(web.state.commands.at(-1)?.by.reason, 'the board asked for it');
+    assert.equal(web.state.commands.at(-1)?.by.reason, 'because of Publish anyway');
     await page.getByRole('tab', { name: 'Test a message' }).click();
     await page.getByLabel('Recipients').fill('petra@partner.example');
     await page.getByLabel('Arrival time').fill('2026-12-24T18:00');
@@ -70,7 +101,7 @@ describe('the policy page', () => {
 
   it('saves lists, days and command words, and offers them in conditions', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Edit rules' }).click();
+    await tab('Settings');
     await page.getByLabel('New list').fill('board');
     await page
       .locator('form', { has: page.getByLabel('New list') })
@@ -84,7 +115,9 @@ describe('the policy page', () => {
       .click();
     await page.getByLabel('Dates in holidays', { exact: true }).fill('12-25\n2026-12-24 to 2027-01-06');
     await page.getByLabel('Keywords for send_keys', { exact: true }).fill('send_keys, schlüssel');
-    await page.getByRole('button', { name: 'Add rule at top' }).click();
+    await stage.check('rule settings');
+    await tab('Rules');
+    await add('Custom rule');
     await page.getByLabel('Rule name').fill('The board on holidays');
     await page.getByLabel('Condition', { exact: true }).last().selectOption('time');
     await page.getByRole('combobox', { name: 'Date lists' }).selectOption('holidays');
@@ -94,8 +127,10 @@ describe('the policy page', () => {
     await page.getByRole('option', { name: 'list:board' }).click();
     await accessible('names of a rule book');
     await shot('rule-names');
-    await page.getByRole('button', { name: 'Save draft' }).click();
+    await press('Done');
+    await press('Save draft');
     await page.getByText('/(/: not a regular expression').first().waitFor();
+    await tab('Settings');
     await page.getByLabel('Entries in list board', { exact: true }).fill('ceo@example.org');
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is an unpublished draft').waitFor();
@@ -103,7 +138,10 @@ describe('the policy page', () => {
     assert.deepEqual(draft?.lists, { board: ['ceo@example.org'] });
     assert.deepEqual(draft?.days, { holidays: ['12-25', '2026-12-24 to 2027-01-06'] });
     assert.deepEqual(draft?.commands.send_keys, ['send_keys', 'schlüssel']);
-    assert.match(JSON.stringify(draft?.rules[0]?.when), /"days":"holidays".*"sender":"list:board"/);
+    assert.match(
+      JSON.stringify(draft?.rules.find(({ name }) => name === 'The board on holidays')?.when),
+      /"days":"holidays".*"sender":"list:board"/,
+    );
     await shot('rule-names-saved');
     await page.getByRole('button', { name: 'Discard' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Discard' }).click();
@@ -141,15 +179,16 @@ describe('the policy page', () => {
 
   it('parses senders as they are typed, and shows before publishing which mail no rule matches', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Edit rules' }).click();
-    await page.getByRole('button', { name: 'Remove “Incoming”' }).click();
-    await page.getByRole('button', { name: 'Edit “Confidential”' }).click();
+    await press('More actions for “Incoming”');
+    await page.getByRole('menuitem', { name: 'Delete' }).click();
+    await press('1. Confidential');
     await page.getByLabel('Condition', { exact: true }).last().selectOption('sender');
     const senders = page.getByRole('combobox', { name: 'Addresses or domains' });
     await senders.fill('a@example.org, b@example.org');
     await senders.press('Enter');
     await senders.fill('Doe, Jo <jo@example.org>');
     await page.getByLabel('Rule name').fill('Salaries');
+    await press('Done');
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is no rule for incoming mail').waitFor();
     const all = web.state.draft?.rules[0]?.when;
@@ -161,35 +200,122 @@ describe('the policy page', () => {
     await accessible('publish with a gap');
   });
 
-  it('offers the exception for meeting requests, with its reason, until a rule covers them', async () => {
+  it('inserts each template where it takes effect without overriding a stricter rule', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Continue editing' }).click();
-    const reason = page.getByText('no response buttons for a signed or encrypted meeting request');
-    await reason.waitFor();
-    await accessible('meeting requests');
-    await page.getByRole('button', { name: 'Add this exception' }).click();
-    await reason.waitFor({ state: 'detached' });
-    await page.getByRole('button', { name: 'Save draft' }).click();
-    await page.getByText('There is an unpublished draft').waitFor();
-    assert.deepEqual(web.state.draft?.rules[0]?.when, {
-      all: [{ direction: 'outgoing' }, { isCalendar: true }],
-    });
+    await add('No encryption for a domain');
+    await press('Publish');
+    await page.getByText('Enter a value for every condition').waitFor();
+    await page.getByRole('combobox', { name: 'Addresses or domains' }).fill('fax.example');
+    await page.keyboard.press('Enter');
+    await press('Done');
+    await add('subject keyword');
+    await page.getByRole('textbox', { name: 'Value' }).fill('secret');
+    await press('Done');
+    await add('meeting requests');
+    await page.getByText('no response buttons for a signed or encrypted meeting request').waitFor();
+    await press('Done');
+    await add('partner domain');
+    await press('Cancel');
+    await add('attachment type');
+    await press('Done');
+    await saveDraft();
+    assert.deepEqual(await names(), [
+      'Quarantine by attachment type',
+      'Salaries',
+      'Bounces to the outside',
+      'Encrypt on “secret”',
+      'No encryption for fax.example',
+      'Leave meeting requests unchanged',
+      'Outgoing',
+      'Internal',
+    ]);
+    assert.equal(await page.getByText('Check these rules').count(), 0);
+  });
+
+  it('keeps unsaved edits across navigation and a reload, for this operator and rule set only', async () => {
+    await flip('Salaries');
+    await page.getByRole('link', { name: 'Overview' }).first().click();
+    await page.getByRole('link', { name: 'Policy', exact: true }).click();
+    await page.getByText('You have unsaved changes').waitFor();
+    await page.reload();
+    assert.equal(await toggle('Salaries').isChecked(), false);
+    await stage.check('rule table');
+    await stage.readableInDark('rule table');
+    await page.goto(`${web.url}/rules?organisation=first`);
+    assert.equal(await toggle('Salaries').isChecked(), true);
+    await page.goto(`${web.url}/rules`);
+    await saveDraft();
+    assert.equal(web.state.draft?.rules[1]?.disabled, true);
+  });
+
+  it("does not overwrite a colleague's newer draft without asking", async () => {
+    await flip('Salaries');
+    const theirs = { ...web.state.draft!, detachKeys: true };
+    web.state.draft = theirs;
+    web.state.version += 1;
+    await press('Save draft');
+    await page.getByText('The rules were changed while you were editing').waitFor();
+    assert.equal(web.state.draft, theirs);
+    assert.equal(await page.getByRole('button', { name: /^(Save draft|Publish)$/ }).count(), 0);
+    await press('Keep my version');
+    await page.getByRole('dialog').getByText('Attached key files').waitFor();
+    await page.getByRole('dialog').getByRole('button', { name: 'Keep my version' }).click();
+    await saveDraft();
+    assert.deepEqual(
+      [web.state.draft.detachKeys, web.state.draft.rules[1]?.disabled],
+      [undefined, undefined],
+    );
+    await flip('Salaries');
+    await discard('Discard my changes');
+    assert.equal(await toggle('Salaries').isChecked(), true);
+  });
+
+  it('hides unsaved edits from the next operator, and deletes them at sign-out', async () => {
+    await flip('Salaries');
+    await web.addOperator('other', ['administrator']);
+    await page.context().clearCookies();
+    await stage.signIn('other');
+    await page.goto(`${web.url}/rules`);
+    assert.equal(await toggle('Salaries').isChecked(), true);
+    const stored = () => page.evaluate<boolean>('Object.values(localStorage).join().includes("Salaries")');
+    assert.equal(await stored(), true);
+    await press('Sign out');
+    await page.locator('input[autocomplete=username]').waitFor();
+    assert.equal(await stored(), false);
+    await stage.signIn();
+  });
+
+  it('words conditions and actions as labels and values in German and Dutch', async () => {
+    await page.goto(`${web.url}/rules`);
+    await add('for a department');
+    await page.getByRole('combobox', { name: 'Values' }).fill('HR');
+    await page.keyboard.press('Enter');
+    await press('Done');
+    for (const [language, chip] of [
+      ['de', 'Abteilung des Absenders: HR'],
+      ['nl', 'Afdeling van de afzender: HR'],
+      ['en', 'Sender’s department: HR'],
+    ] as const) {
+      await page.locator('nav select').selectOption(language);
+      await page.getByText(chip, { exact: true }).waitFor();
+      await shot(`rule-table-${language}`);
+    }
+    await discard('Discard my changes');
   });
 
   it('schedules the draft, cancels the schedule, and reverts to the previous rules', async () => {
-    const press = (name: string): Promise<void> => page.getByRole('button', { name, exact: true }).click();
     const from = `${new Date().getFullYear() + 1}-06-15T12:00`;
     await press('Schedule');
     await page.getByLabel('Publish at').fill(from);
-    await stage.confirm('Schedule');
-    assert.equal(web.state.commands.at(-1)?.name, `schedule ${await page.evaluate(`Date.parse('${from}')`)}`);
+    await stage.confirm('Schedule anyway');
+    assert.equal(web.state.commands.at(-1)?.name, `schedule ${Date.parse(`${from}Z`)}`);
     await page.getByText('This draft will be published on').waitFor();
     await shot('rule-scheduled');
     await press('Unschedule');
     await stage.confirm('Unschedule');
     assert.equal(web.state.commands.at(-1)?.name, 'schedule null');
     await press('Roll back');
-    await page.getByRole('dialog').getByText('name: Confidential').waitFor();
+    await page.getByRole('dialog').getByText('Deleted: Confidential').waitFor();
     await stage.confirm('Roll back');
     assert.notEqual(web.state.published.rules[0]?.name, 'Confidential');
   });

@@ -54,11 +54,12 @@ describe('the time stamps page', () => {
 
   it('lets a rule request a time stamp', async () => {
     await page.goto(`${web.url}/rules`);
-    await page.getByRole('button', { name: 'Edit rules' }).click();
-    await page.getByRole('button', { name: 'Edit “Outgoing”' }).click();
+    await page.getByRole('button', { name: '2. Outgoing' }).click();
     await page.getByLabel('Signature timestamp').selectOption('required');
     await stage.shot('time stamp rule');
+    await page.getByRole('button', { name: 'Done' }).click();
     await page.getByRole('button', { name: 'Save draft' }).click();
+    await page.getByText('There is an unpublished draft').waitFor();
     await page.getByText('always with a timestamp').first().waitFor();
     const sign = web.state.draft?.rules.flatMap((rule) => rule.passes[0]?.actions[0] ?? []);
     assert.ok(sign?.some((action) => action.do === 'sign' && action.timeStamp === 'required'));

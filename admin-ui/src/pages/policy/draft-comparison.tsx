@@ -1,19 +1,21 @@
 /** Shows how the draft would have changed the decisions for recent messages, most serious changes first. */
 
-import { Button, Group, List, Select, Stack, Text } from '@mantine/core';
+import { Group, List, Loader, Stack } from '@mantine/core';
+import { type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { errorText } from '../../api/error-text.ts';
 import type { DraftComparison as Comparison } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { actionProps } from '../../components/buttons.tsx';
-import { formatDateTime } from '../../components/format.tsx';
+import { SelectField } from '../../components/fields.tsx';
+import { formatDateTime, formatNumber } from '../../components/format.tsx';
 import { Card } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
-import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { Notice } from '../../components/notice.tsx';
 import { BodyText, Hint, StatusBadge, type Tone } from '../../components/text.tsx';
-import { useAction } from '../../components/use-action.ts';
 import { useForm } from '../../components/use-form.ts';
 import { resultText } from '../../locale/reasons.ts';
+import { usePolicyScope } from './editor/policy-context.ts';
 
 const COUNTS = ['100', '1000', '10000'] as const;
 const DAYS = ['1', '7', '30', '90'] as const;
@@ -25,30 +27,61 @@ const TONES: Readonly<Partial<Record<ComparedGroup['effect'], Tone>>> = {
   deleted: 'warn',
 };
 
-export function DraftComparison() {
+const DEFAULT_RANGE = { count: '1000', days: '90' };
+
+/** `version` is that of the saved draft. */
+export function useComparison(version: number, { count, days } = DEFAULT_RANGE) {
+  const scope = usePolicyScope();
+  return useQuery({
+    queryKey: ['draft-comparison', scope, version, count, days],
+    queryFn: () => api.decisions.compare.mutate({ ...scope, mailsMax: Number(count), days: Number(days) }),
+    enabled: useCan()('decisions.compare'),
+    refetchOnWindowFocus: false, // Every gateway evaluates its recent messages again.
+    gcTime: 0,
+  });
+}
+
+export const losesProtection = ({ lost, groups }: Comparison): boolean =>
+  lost.encryption + lost.signature > 0 || groups.some(({ effect }) => effect === 'in-clear');
+
+export function DraftComparison({ version }: { version: number }) {
   const { t } = useTranslation();
-  const can = useCan();
-  const form = useForm({ count: '1000', days: '90' });
-  const { count, days } = form.values;
-  const compare = useAction(() =>
-    api.decisions.compare.mutate({ mailsMax: Number(count), days: Number(days) }),
-  );
-  if (!can('decisions.compare')) return null;
+  const form = useForm(DEFAULT_RANGE);
+  const query = useComparison(version, form.values);
+  if (!query.isEnabled) return null;
   return (
     <Card title={t('compare.title')}>
       <BodyText>{t('compare.lead')}</BodyText>
-      <Group gap="sm" align="flex-end">
-        <Select label={t('compare.mails')} data={[...COUNTS]} {...form.field('count')} />
-        <Select label={t('compare.days')} data={[...DAYS]} {...form.field('days')} />
-        <Button {...actionProps(compare)}>{t('compare.action')}</Button>
+      <Group gap="sm">
+        <SelectField label={t('compare.mails')} data={COUNTS} {...form.field('count')} />
+        <SelectField label={t('compare.days')} data={DAYS} {...form.field('days')} />
       </Group>
-      <ErrorNotice error={compare.error} />
-      <Stack gap="md" aria-live="polite">
-        {compare.data && <ComparisonResult comparison={compare.data} />}
-      </Stack>
+      <ComparisonResult query={query} />
     </Card>
   );
 }
+
+export function ComparisonResult({ query }: { query: UseQueryResult<Comparison> }) {
+  const { t } = useTranslation();
+  return (
+    <Stack gap="sm" aria-live="polite">
+      {query.data ? (
+        <Findings comparison={query.data} />
+      ) : query.isLoading ? (
+        <Group gap="xs">
+          <Loader size="xs" aria-hidden />
+          <Hint>{t('compare.running')}</Hint>
+        </Group>
+      ) : (
+        <Notice tone="warn" title={t('compare.failed')}>
+          {query.error ? errorText(query.error, t) : t('error.forbidden')}
+        </Notice>
+      )}
+    </Stack>
+  );
+}
+
+const GROUPS_SHOWN = 3; // So that the warnings stay in view in the dialog.
 
 const WHY_UNKNOWN: Readonly<Record<string, string>> = {
   '*': 'compare.older',
@@ -58,20 +91,42 @@ const WHY_UNKNOWN: Readonly<Record<string, string>> = {
 const whyUnknown = (field: string): string =>
   WHY_UNKNOWN[field] ?? (field.includes('@') ? 'compare.person' : 'compare.unknown');
 
-function ComparisonResult({ comparison }: { comparison: Comparison }) {
+function Findings({ comparison }: { comparison: Comparison }) {
   const { t } = useTranslation();
-  const { mails, recipients, sinceMs, changed, groups, unknown, silent: unreachable } = comparison;
+  const { mails, recipients, sinceMs, changed, lost, groups, unknown, silent: unreachable } = comparison;
+  const listed = groups.map((group) => (
+    <ChangedGroup key={JSON.stringify([group.effect, group.loses, group.from, group.to])} group={group} />
+  ));
   const unlisted = groups.reduce((rest, group) => rest - group.recipients, changed);
   return (
     <>
-      <Text fw={600}>
-        {sinceMs === null
-          ? t(comparison.keptDays === 0 ? 'compare.off' : 'compare.none')
-          : t('compare.found', { changed, recipients, mails, since: formatDateTime(sinceMs) })}
-      </Text>
-      {groups.map((group) => (
-        <ChangedGroup key={JSON.stringify([group.effect, group.from, group.to])} group={group} />
-      ))}
+      {(['encryption', 'signature'] as const).map(
+        (loss) =>
+          lost[loss] > 0 && (
+            <Notice key={loss} tone="bad" title={t(`compare.lost.${loss}.title`)}>
+              {t(`compare.lost.${loss}.text`, { count: lost[loss] })}
+            </Notice>
+          ),
+      )}
+      {sinceMs === null ? (
+        <Notice tone="warn" title={t('compare.failed')}>
+          {t(comparison.keptDays === 0 ? 'compare.off' : 'compare.none')}
+        </Notice>
+      ) : (
+        <BodyText>
+          {t('compare.checked', { count: mails, mails: formatNumber(mails), since: formatDateTime(sinceMs) })}{' '}
+          {t('compare.found', { changed: formatNumber(changed), recipients: formatNumber(recipients) })}
+        </BodyText>
+      )}
+      {listed.slice(0, GROUPS_SHOWN)}
+      {listed.length > GROUPS_SHOWN && (
+        <details className="sg-details">
+          <summary>{t('directory.more', { count: listed.length - GROUPS_SHOWN })}</summary>
+          <Stack gap="sm" mt="sm">
+            {listed.slice(GROUPS_SHOWN)}
+          </Stack>
+        </details>
+      )}
       {unlisted > 0 && <BodyText>{t('directory.more', { count: unlisted })}</BodyText>}
       {unknown.map(({ asked: field, recipients: count }) => (
         <Notice key={field} tone="warn" title={t(whyUnknown(field), { count, field })} />
@@ -87,23 +142,34 @@ function ChangedGroup({ group }: { group: ComparedGroup }) {
   const { t } = useTranslation();
   const describe = (side: ComparedGroup['from']): string =>
     `${side.rule ?? t('mail.noRule')}: ${resultText(side, t)}`;
+  const can = useCan();
+  const [loss] = group.loses ?? [];
+  const effect =
+    loss === 'encryption' ? 'in-clear' : loss && group.effect !== 'in-clear' ? 'unsigned' : group.effect;
   return (
     <Stack gap={4}>
-      <StatusBadge tone={TONES[group.effect] ?? 'calm'}>
-        {t(`compare.effect.${group.effect}`, { recipients: group.recipients })}
+      <StatusBadge tone={loss ? 'bad' : (TONES[group.effect] ?? 'calm')} wraps>
+        {t(`compare.effect.${effect}`)}: {t('compare.recipients', { count: group.recipients })}
       </StatusBadge>
       <BodyText>{t('compare.from', { value: describe(group.from) })}</BodyText>
       <BodyText>{t('compare.to', { value: describe(group.to) })}</BodyText>
       {group.looksForKey > 0 && <Hint>{t('compare.looksForKey', { recipients: group.looksForKey })}</Hint>}
-      <List size="sm">
-        {group.examples.map(({ spoolId, atMs, recipient }) => (
-          <List.Item key={`${spoolId} ${recipient}`}>
-            <TextLink size="sm" to="/mails/$spoolId" params={{ spoolId }}>
-              {formatDateTime(atMs)} {recipient}
-            </TextLink>
-          </List.Item>
-        ))}
-      </List>
+      <details className="sg-details">
+        <summary>{t('compare.examples')}</summary>
+        <List size="sm" spacing={6}>
+          {group.examples.map(({ spoolId, atMs, recipient }) => (
+            <List.Item key={`${spoolId} ${recipient}`}>
+              {can('mails.get') ? (
+                <TextLink size="sm" to="/mails/$spoolId" params={{ spoolId }}>
+                  {formatDateTime(atMs)} {recipient}
+                </TextLink>
+              ) : (
+                `${formatDateTime(atMs)} ${recipient}`
+              )}
+            </List.Item>
+          ))}
+        </List>
+      </details>
     </Stack>
   );
 }

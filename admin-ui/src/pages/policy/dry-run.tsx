@@ -29,6 +29,7 @@ import { StackForm } from '../../components/forms.tsx';
 import { Card, Surface } from '../../components/layout.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { BodyText, LongText, RowTitle } from '../../components/text.tsx';
+import { fromWallTime } from '../../components/time-zone.ts';
 import { useAction } from '../../components/use-action.ts';
 import { type Form, splitList, useForm } from '../../components/use-form.ts';
 import { reasonText, resultText } from '../../locale/reasons.ts';
@@ -190,7 +191,7 @@ interface TestMessage {
   readonly file: File | null;
   readonly zone: 'inside' | 'outside';
   readonly tls: boolean;
-  /** The browser's local time, as given by the input. Empty means now. */
+  /** In the gateway's time zone, as given by the input. Empty means now. */
   readonly receivedAt: string;
   readonly sender: string;
   readonly recipients: string;
@@ -233,7 +234,7 @@ async function explain(
   target: { readonly book: 'published' | 'draft'; readonly organisation?: string },
 ): Promise<readonly DryRunDecision[]> {
   const { file, zone, tls, receivedAt, subject, encrypted, signed, calendar } = message;
-  const at = receivedAt === '' ? {} : { receivedAtMs: new Date(receivedAt).getTime() };
+  const at = receivedAt === '' ? {} : { receivedAtMs: fromWallTime(receivedAt) };
   const connection = { zone, listener: zone, tls, ...at };
   const envelope = {
     sender: message.sender.trim(),

@@ -40,7 +40,7 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
     return (
       <List.Item>
         <StatusBadge tone={tone}>
-          {describeCondition(condition, kinds, t)}: {result}
+          {describeCondition(condition, kinds, t)} – {result}
         </StatusBadge>
         {!('always' in condition) && (
           <Hint className="sg-saw">
@@ -53,7 +53,7 @@ function ConditionLine({ evaluated, kinds }: { evaluated: EvaluatedCondition; ki
   return (
     <List.Item>
       <StatusBadge tone={tone}>
-        {t(`dryRun.group.${evaluated.group}`)}: {result}
+        {t(`dryRun.group.${evaluated.group}`)} – {result}
       </StatusBadge>
       <List size="sm" spacing={2} listStyleType="none" withPadding>
         {evaluated.members.map((member, i) => (

@@ -1,16 +1,16 @@
-/** The policy: the published rule set, the draft, their diff and a dry run. The API calls a rule set `book`. */
+/** The policy: the rules and their settings, the unpublished changes, and a dry run. The API calls a rule set `book`. */
 
-import { Button, Group, Stack, Tabs } from '@mantine/core';
-import { IconListDetails, IconPencil } from '@tabler/icons-react';
+import { Group, SegmentedControl, Stack, Tabs } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
+import { getRouteApi } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { VIEWED_AT } from '../../api/past.ts';
 import type { PolicyState, RuleSet } from '../../api/types.ts';
-import { HistoryLink } from '../../auth/history-link.tsx';
 import { useCan } from '../../auth/use-session.ts';
 import { formatDateTime } from '../../components/format.tsx';
-import { EmptyList, PageHeader } from '../../components/layout.tsx';
+import { Card, PageHeader } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { OrganisationSelect } from '../../components/organisation-select.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
@@ -19,20 +19,33 @@ import { DraftComparison } from './draft-comparison.tsx';
 import { DraftDiff } from './draft-diff.tsx';
 import { DryRun } from './dry-run.tsx';
 import { conditionKindsQuery } from './editor/condition-kinds.ts';
-import { DraftEditor } from './editor/draft-editor.tsx';
-import { PolicyScope, usePolicyScope } from './editor/policy-context.ts';
-import { RuleCards } from './editor/rule-card.tsx';
+import { PolicyScope } from './editor/policy-context.ts';
+import { AddRuleMenu, RulePanel, useRuleEditing } from './editor/rule-panel.tsx';
+import { SettingsTab } from './editor/settings-tab.tsx';
+import { SourceTab } from './editor/source-tab.tsx';
+import { type Draft, NO_RULES, useDraft } from './editor/use-draft.ts';
 import { NoticesTab } from './notices-tab.tsx';
-import { DraftNotice, RuleSetNotes, UndoButton } from './publishing.tsx';
+import {
+  type DraftAction,
+  DraftDialog,
+  DraftErrors,
+  DraftNotice,
+  RuleSetNotes,
+  UndoButton,
+} from './publishing.tsx';
+import { RuleChanges } from './rule-changes.tsx';
+import { linkedRule, RuleTable } from './rule-table.tsx';
 import './policy.css';
+
+const route = getRouteApi('/rules');
 
 export function PolicyPage() {
   const { t } = useTranslation();
-  const [organisation, setOrganisation] = useState('');
-  const scope = organisation === '' ? undefined : organisation;
+  const { organisation } = route.useSearch();
+  const navigate = route.useNavigate();
   const query = useQuery({
-    queryKey: ['policy', organisation],
-    queryFn: () => api.policy.state.query(scope === undefined ? undefined : { organisation: scope }),
+    queryKey: ['policy', organisation ?? ''],
+    queryFn: () => api.policy.state.query(organisation === undefined ? undefined : { organisation }),
   });
   const kinds = useQuery(conditionKindsQuery);
   return (
@@ -41,10 +54,12 @@ export function PolicyPage() {
       <OrganisationSelect
         label={t('organisation.whoseRules')}
         none={t('organisation.commonRules')}
-        value={organisation}
-        onChange={setOrganisation}
+        value={organisation ?? ''}
+        onChange={(name) =>
+          void navigate({ search: (search) => ({ ...search, organisation: name || undefined }) })
+        }
       />
-      <PolicyScope value={scope}>
+      <PolicyScope value={organisation}>
         <QueryResult query={kinds}>
           {() => (
             <QueryResult query={query}>
@@ -57,102 +72,185 @@ export function PolicyPage() {
   );
 }
 
+/** The tabs, with the keys of their labels. */
+const TABS = {
+  rules: 'rules.tab',
+  settings: 'rules.settings',
+  yaml: 'rules.asSource',
+  changes: 'rules.difference',
+  test: 'rules.try',
+  notifications: 'notices.tab',
+};
+type Tab = keyof typeof TABS;
+
+function useTab(draft: Draft, hasChanges: boolean) {
+  const can = useCan();
+  const { tab: requested } = route.useSearch();
+  const navigate = route.useNavigate();
+  const tabs = (Object.keys(TABS) as Tab[]).filter(
+    (one) => (one !== 'changes' || hasChanges) && (one !== 'test' || can('policy.explain')),
+  );
+  const show = (tab: string | null): void =>
+    void navigate({
+      search: (search) => ({ ...search, tab: tab ?? undefined }),
+      replace: true,
+      resetScroll: false,
+    });
+  return {
+    tabs,
+    // The other tabs cannot show YAML that has not been parsed.
+    tab: draft.source === undefined ? (tabs.find((one) => one === requested) ?? 'rules') : 'yaml',
+    select(tab: string | null): void {
+      if (draft.source === undefined) show(tab);
+      else draft.parseSource.mutate(undefined, { onSuccess: (isValid) => isValid && show(tab) });
+    },
+  };
+}
+
 function RuleSetView({ state }: { state: PolicyState }) {
   const { t } = useTranslation();
   const can = useCan();
-  const [editing, setEditing] = useState(false);
-  const [tab, setTab] = useState<string>(state.draft === null ? 'published' : 'draft');
-  const initialRuleSet = state.draft?.book ??
-    state.published?.book ?? { version: 1, commands: {}, rules: [] };
-  if (editing) {
-    return (
-      <DraftEditor
-        ruleSet={initialRuleSet}
-        version={state.version}
-        onClose={() => {
-          setEditing(false);
-          setTab('draft');
-        }}
-      />
-    );
-  }
-  const edit = can('policy.saveDraft') && (
-    <Button leftSection={<IconPencil size={16} aria-hidden />} onClick={() => setEditing(true)}>
-      {t(state.draft === null ? 'rules.change' : 'rules.goOn')}
-    </Button>
+  const draft = useDraft(state);
+  const editing = useRuleEditing(draft);
+  const hasChanges = state.draft !== null || draft.isEdited;
+  const { tabs, tab, select } = useTab(draft, hasChanges);
+  // Readers, the past and links from a message are about the rules in force.
+  const [prefersDraft, setPrefersDraft] = useState(
+    () => can('policy.saveDraft') && VIEWED_AT === null && !(hasChanges && linkedRule()),
   );
-  const activeTab = state.draft === null && (tab === 'draft' || tab === 'difference') ? 'published' : tab;
+  const [action, setAction] = useState<DraftAction | null>(null);
+  const showsDraft = hasChanges && (prefersDraft || draft.source !== undefined);
+  const working = showsDraft || !hasChanges ? draft : null;
+  const editable = working?.isEditable ? working : null;
+  const saved = (showsDraft && state.draft) || state.published;
+  const ruleSet = working?.ruleSet ?? saved?.book ?? NO_RULES;
+  const begin = (name: DraftAction['name']): void => {
+    if (name !== 'publish' && name !== 'schedule') setAction({ name, version: state.version });
+    else
+      draft.save.mutate(undefined, {
+        onSuccess(version) {
+          if (version === null) return;
+          editing.close();
+          setAction({ name, version });
+        },
+      });
+  };
+  if (!hasChanges && !prefersDraft && draft.isEditable) setPrefersDraft(true); // So that the next edit is shown.
   return (
-    <Stack gap="md">
-      {state.draft !== null && <DraftNotice state={state} />}
-      <Tabs value={activeTab} onChange={(value) => setTab(value ?? 'published')}>
-        <Group justify="space-between" gap="sm" align="flex-end">
-          <Tabs.List>
-            <Tabs.Tab value="published">{t('rules.published')}</Tabs.Tab>
-            {state.draft !== null && <Tabs.Tab value="draft">{t('rules.draft')}</Tabs.Tab>}
-            {state.draft !== null && <Tabs.Tab value="difference">{t('rules.difference')}</Tabs.Tab>}
-            {can('policy.explain') && <Tabs.Tab value="try">{t('rules.try')}</Tabs.Tab>}
-            <Tabs.Tab value="notices">{t('notices.tab')}</Tabs.Tab>
-          </Tabs.List>
-          {!state.draft?.schedule && (
-            <Group gap="sm">
-              <UndoButton state={state} />
-              {edit}
-            </Group>
-          )}
-        </Group>
-        <Tabs.Panel value="published" pt="md">
-          <Published state={state} />
-        </Tabs.Panel>
-        {state.draft !== null && (
-          <>
-            <Tabs.Panel value="draft" pt="md">
-              <WeakCiphersNotice ruleSet={state.draft.book} />
-              <RuleCards rules={state.draft.book.rules} />
-            </Tabs.Panel>
-            <Tabs.Panel value="difference" pt="md">
-              <Stack gap="md">
-                <DraftComparison />
-                <DraftDiff before={state.published?.source ?? ''} after={state.draft.source} />
-              </Stack>
-            </Tabs.Panel>
-          </>
+    <Tabs
+      value={tab}
+      onChange={select}
+      keepMounted={false}
+      activateTabWithKeyboard={draft.source === undefined}
+    >
+      <Stack gap="md">
+        <Tabs.List>
+          {tabs.map((one) => (
+            <Tabs.Tab key={one} value={one}>
+              {t(TABS[one])}
+            </Tabs.Tab>
+          ))}
+        </Tabs.List>
+        {['rules', 'settings', 'yaml'].includes(tab) && (hasChanges || draft.isEditable) && (
+          <Group gap="sm" mih={40}>
+            {editable && tab === 'rules' && <AddRuleMenu onAdd={editing.add} />}
+            {!state.draft?.schedule && !draft.isEdited && <UndoButton state={state} />}
+            {hasChanges && (
+              <SegmentedControl
+                ml="auto"
+                aria-label={t('rules.view')}
+                disabled={draft.source !== undefined}
+                value={showsDraft ? 'draft' : 'published'}
+                onChange={(view) => setPrefersDraft(view === 'draft')}
+                data={['published', 'draft'].map((value) => ({ value, label: t(`rules.${value}`) }))}
+              />
+            )}
+          </Group>
         )}
-        <Tabs.Panel value="try" pt="md">
-          <DryRun hasDraft={state.draft !== null} />
+        {hasChanges && (
+          <div className="sg-draft-bar">
+            <DraftNotice state={state} draft={draft} onAction={begin} />
+          </div>
+        )}
+        <DraftErrors draft={draft} />
+        <Tabs.Panel value="rules">
+          <Stack gap="sm">
+            {state.isCommon && !showsDraft && <Notice tone="calm" title={t('organisation.usesCommon')} />}
+            <WeakCiphersNotice ruleSet={ruleSet} />
+            {saved && !working?.isEdited && <RuleSetNotes ruleSet={saved} />}
+            <RuleTable
+              state={state}
+              rules={ruleSet.rules}
+              draft={editable}
+              openIndex={editing.open?.index}
+              onOpen={editing.edit}
+            />
+            <PublishedBy state={state} />
+          </Stack>
         </Tabs.Panel>
-        <Tabs.Panel value="notices" pt="md">
+        <Tabs.Panel value="settings">
+          <SettingsTab ruleSet={ruleSet} draft={editable} />
+        </Tabs.Panel>
+        <Tabs.Panel value="yaml">
+          <SourceTab saved={saved?.source ?? ''} draft={working} />
+        </Tabs.Panel>
+        {hasChanges && (
+          <Tabs.Panel value="changes">
+            <Changes state={state} draft={draft} />
+          </Tabs.Panel>
+        )}
+        {tabs.includes('test') && (
+          <Tabs.Panel value="test" keepMounted>
+            <Stack gap="md">
+              {draft.isEdited && <Notice tone="warn" title={t('rules.saveToTest')} />}
+              <DryRun key={String(state.draft !== null)} hasDraft={state.draft !== null} />
+            </Stack>
+          </Tabs.Panel>
+        )}
+        <Tabs.Panel value="notifications" keepMounted>
           <NoticesTab />
         </Tabs.Panel>
-      </Tabs>
+      </Stack>
+      <RulePanel draft={draft} editing={editing} onPublish={() => begin('publish')} />
+      {action && <DraftDialog state={state} draft={draft} action={action} onClose={() => setAction(null)} />}
+    </Tabs>
+  );
+}
+
+function Changes({
+  state: { published, draft: saved, version },
+  draft,
+}: {
+  state: PolicyState;
+  draft: Draft;
+}) {
+  const { t } = useTranslation();
+  return (
+    <Stack gap="md">
+      <Card title={t('ruleChanges.title')}>
+        <RuleChanges before={published?.book ?? NO_RULES} after={draft.ruleSet} />
+      </Card>
+      {saved && !draft.isEdited ? (
+        <>
+          <DraftComparison version={version} />
+          <DraftDiff before={published?.source ?? ''} after={saved.source} />
+        </>
+      ) : (
+        <Hint>{t('rules.saveToCompare')}</Hint>
+      )}
     </Stack>
   );
 }
 
-function Published({ state: { published, isCommon } }: { state: PolicyState }) {
+function PublishedBy({ state: { published } }: { state: PolicyState }) {
   const { t } = useTranslation();
-  const scope = usePolicyScope();
-  if (published === null || published.book.rules.length === 0) {
-    return <EmptyList icon={IconListDetails} topic="rules.none" />;
-  }
+  if (published === null) return null;
+  const { atMs, by, position, reason } = published;
   return (
-    <Stack gap="sm">
-      {isCommon && <Notice tone="calm" title={t('organisation.usesCommon')} />}
-      <Hint>
-        {t('rules.publishedBy', {
-          time: formatDateTime(published.atMs),
-          by: published.by,
-          position: published.position,
-        })}
-        {published.reason !== '' && ` — ${published.reason}`}
-      </Hint>
-      <WeakCiphersNotice ruleSet={published.book} />
-      <RuleSetNotes ruleSet={published} />
-      <RuleCards
-        rules={published.book.rules}
-        asideOf={({ name }) => <HistoryLink of="rule" id={name} {...(!isCommon && scope)} />}
-      />
-    </Stack>
+    <Hint long>
+      {t('rules.publishedBy', { time: formatDateTime(atMs), by, position })}
+      {reason !== '' && ` — ${reason}`}
+    </Hint>
   );
 }
 

@@ -1,5 +1,5 @@
-/** Publishing, scheduling and discarding a draft, and reverting to the previous rule set. The API calls a rule set `book`. */
-import { Button, Group, List, Stack, TextInput } from '@mantine/core';
+/** Saving, publishing, scheduling and discarding a draft, and reverting to the previous rule set. The API calls a rule set `book`. */
+import { Button, Group, List, Stack, TextInput, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -7,89 +7,202 @@ import { api } from '../../api/client.ts';
 import type { PolicyState } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDateTime } from '../../components/format.tsx';
-import { Notice } from '../../components/notice.tsx';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
+import { fromWallTime, timeZone } from '../../components/time-zone.ts';
+import { toast } from '../../components/toast.tsx';
 import { useForm } from '../../components/use-form.ts';
+import { ComparisonResult, losesProtection, useComparison } from './draft-comparison.tsx';
 import { DraftDiff } from './draft-diff.tsx';
 import { usePolicyScope } from './editor/policy-context.ts';
+import { type Draft, NO_RULES } from './editor/use-draft.ts';
+import { RuleChanges } from './rule-changes.tsx';
 
-type ActionName = 'publish' | 'schedule' | 'unschedule' | 'discard';
+/** An open dialog. It acts on the version that the operator saw, so the server rejects it if someone else has saved since. */
+export interface DraftAction {
+  readonly name: 'publish' | 'schedule' | 'unschedule' | 'discard' | 'discardEdits' | 'overwrite';
+  readonly version: number;
+}
 
-/** Says that the draft is unpublished and who saved it, and offers to publish, schedule or discard it. */
-export function DraftNotice({ state: { draft, version } }: { state: PolicyState }) {
+interface DraftProps {
+  readonly state: PolicyState;
+  readonly draft: Draft;
+}
+
+/** Says what is unsaved or unpublished, and offers the next steps. */
+export function DraftNotice({
+  state,
+  draft,
+  onAction,
+}: DraftProps & { onAction(name: DraftAction['name']): void }) {
   const { t } = useTranslation();
-  const can = useCan();
-  const [action, setAction] = useState<ActionName | null>(null);
-  const form = useForm({ from: '' });
-  const { from } = form.values;
-  const scope = usePolicyScope();
-  if (draft === null) return null;
-  const { schedule } = draft;
-  const perform = async (reason: string): Promise<void> => {
-    const request = { ...scope, version, reason };
-    if (action === 'publish') await api.policy.publish.mutate(request);
-    else if (action === 'discard') await api.policy.discardDraft.mutate(request);
-    else
-      await api.policy.schedule.mutate({
-        ...request,
-        fromMs: action === 'schedule' ? Date.parse(from) : null,
-      });
-  };
-  const actions: readonly ActionName[] = ['publish', schedule ? 'unschedule' : 'schedule', 'discard'];
-  const dialogAction = action ?? 'publish';
-  const publishes = dialogAction === 'publish' || dialogAction === 'schedule';
+  const mayPublish = useCan()('policy.publish');
+  const saved = state.draft;
+  const button = (name: DraftAction['name']) => (
+    <Button
+      size="xs"
+      variant={name === 'publish' ? 'filled' : 'default'}
+      loading={name === 'publish' && draft.save.isPending}
+      onClick={() => onAction(name)}
+    >
+      {t(`rules.${name}`)}
+    </Button>
+  );
+  const savedBy = saved && t('rules.draftBy', { time: formatDateTime(saved.savedAtMs), by: saved.by });
+  if (draft.isOutdated) {
+    return (
+      <Notice tone="warn" title={t('rules.outdated')}>
+        <Stack gap="xs">
+          <span>
+            {savedBy} {t('rules.outdatedText')}
+          </span>
+          <Group gap="sm">
+            {draft.isEditable && button('overwrite')}
+            {button('discardEdits')}
+          </Group>
+        </Stack>
+      </Notice>
+    );
+  }
+  if (!draft.isEdited && !saved) return null;
+  const schedule = saved?.schedule;
   const title = schedule
     ? t('rules.scheduled', { time: formatDateTime(schedule.fromMs), by: schedule.by })
-    : t('rules.draftTitle');
+    : t(draft.isEdited ? 'rules.unsaved' : 'rules.draftTitle');
+  const save = (): void =>
+    draft.save.mutate(undefined, { onSuccess: (version) => version !== null && toast(t('rules.saved')) });
   return (
     <Notice tone="calm" title={title}>
-      <Stack gap="sm">
-        <span>{t('rules.draftBy', { time: formatDateTime(draft.savedAtMs), by: draft.by })}</span>
-        <RuleSetNotes ruleSet={draft} />
-        {can('policy.publish') && (
-          <Group gap="sm">
-            {actions.map((one) => (
-              <Button
-                key={one}
-                size="xs"
-                variant={one === 'publish' ? 'filled' : 'default'}
-                onClick={() => setAction(one)}
-              >
-                {t(`rules.${one}`)}
-              </Button>
-            ))}
-          </Group>
-        )}
+      <Stack gap="xs">
+        <span>{draft.isEdited ? t('rules.unsavedText') : savedBy}</span>
+        <Group gap="sm">
+          {mayPublish && button('publish')}
+          {draft.isEdited && (
+            <SecondaryButton size="xs" disabled={draft.save.isPending} onClick={save}>
+              {t('rules.save')}
+            </SecondaryButton>
+          )}
+          {mayPublish && button(schedule ? 'unschedule' : 'schedule')}
+          {draft.isEdited ? button('discardEdits') : mayPublish && button('discard')}
+        </Group>
       </Stack>
-      <ReasonDialog
-        opened={action !== null}
-        title={t(`rules.${dialogAction}`)}
-        explanation={t(`rules.${dialogAction}Text`)}
-        needsReason={dialogAction !== 'discard'}
-        dangerous={dialogAction === 'discard'}
-        blocked={dialogAction === 'schedule' && from === ''}
-        onClose={() => setAction(null)}
-        onConfirm={perform}
-        success={t(`rules.${action}Done`)}
-        invalidates={[['policy']]}
-      >
-        {dialogAction === 'schedule' && (
-          <TextInput
-            type="datetime-local"
-            label={t('rules.scheduleFrom', { zone: Intl.DateTimeFormat().resolvedOptions().timeZone })}
-            {...form.field('from')}
-            required
-          />
-        )}
-        {publishes && <RuleSetNotes ruleSet={draft} />}
-      </ReasonDialog>
     </Notice>
   );
 }
 
-/** Reverts to the previous rule set, after showing the diff. */
+/** Why the edits could not be saved. */
+export function DraftErrors({ draft }: { draft: Draft }) {
+  const { t } = useTranslation();
+  return (
+    <>
+      <ErrorNotice error={draft.isOutdated ? null : (draft.save.error ?? draft.parseSource.error)} />
+      {draft.problems.length > 0 && (
+        <Notice tone="bad" title={t('rules.problems', { count: draft.problems.length })}>
+          {draft.source === undefined && (
+            <List size="sm">
+              {draft.problems.map((problem) => (
+                <List.Item key={`${problem.path} ${problem.message}`}>
+                  <strong>{draft.ruleOf(problem)?.name ?? t('rules.settings')}</strong>: {problem.message}
+                </List.Item>
+              ))}
+            </List>
+          )}
+        </Notice>
+      )}
+    </>
+  );
+}
+
+interface DraftDialogProps extends DraftProps {
+  readonly action: DraftAction;
+  onClose(): void;
+}
+
+export function DraftDialog(props: DraftDialogProps) {
+  const { state, draft, action, onClose } = props;
+  const { name, version } = action;
+  const { t } = useTranslation();
+  const scope = usePolicyScope();
+  if (name === 'publish' || name === 'schedule') return <PublishDialog {...props} />;
+  const dialog = { title: t(`rules.${name}`), explanation: t(`rules.${name}Text`), onClose };
+  if (name === 'discardEdits') return <FormDialog {...dialog} dangerous onSubmit={draft.discard} />;
+  if (name === 'overwrite') {
+    return (
+      <FormDialog {...dialog} size="lg" dangerous onSubmit={() => draft.overwrite(version)}>
+        {draft.source === undefined ? (
+          <RuleChanges before={(state.draft ?? state.published)?.book ?? NO_RULES} after={draft.ruleSet} />
+        ) : (
+          <DraftDiff before={(state.draft ?? state.published)?.source ?? ''} after={draft.source} />
+        )}
+      </FormDialog>
+    );
+  }
+  return (
+    <ReasonDialog
+      {...dialog}
+      needsReason={name === 'unschedule'}
+      dangerous={name === 'discard'}
+      onConfirm={(reason) =>
+        name === 'discard'
+          ? api.policy.discardDraft.mutate({ ...scope, version, reason })
+          : api.policy.schedule.mutate({ ...scope, version, reason, fromMs: null })
+      }
+      success={t(`rules.${name}Done`)}
+      invalidates={[['policy']]}
+    />
+  );
+}
+
+/** Shows what the draft changes in the rules and for recent mail, and then publishes or schedules it. */
+function PublishDialog({ state, action: { name, version }, onClose }: DraftDialogProps) {
+  const { t } = useTranslation();
+  const scope = usePolicyScope();
+  const [{ draft, published }] = useState(state); // What is shown must not change while the dialog is open.
+  const form = useForm({ from: '' });
+  const { from } = form.values;
+  const comparison = useComparison(version);
+  const isWeaker = comparison.data !== undefined && losesProtection(comparison.data);
+  return (
+    <ReasonDialog
+      size="lg"
+      title={t(`rules.${name}`)}
+      explanation={t(`rules.${name}Text`)}
+      action={t(isWeaker ? `rules.${name}Anyway` : `rules.${name}`)}
+      dangerous={isWeaker}
+      blocked={comparison.isLoading || (name === 'schedule' && from === '')}
+      onClose={onClose}
+      onConfirm={(reason) =>
+        name === 'publish'
+          ? api.policy.publish.mutate({ ...scope, version, reason })
+          : api.policy.schedule.mutate({ ...scope, version, reason, fromMs: fromWallTime(from) })
+      }
+      success={t(`rules.${name}Done`)}
+      invalidates={[['policy']]}
+    >
+      {name === 'schedule' && (
+        <TextInput
+          type="datetime-local"
+          label={t('rules.scheduleFrom', { zone: timeZone() })}
+          {...form.field('from')}
+          required
+        />
+      )}
+      <Title order={3} size="h5">
+        {t('ruleChanges.title')}
+      </Title>
+      {draft && <RuleChanges before={published?.book ?? NO_RULES} after={draft.book} />}
+      {draft && <RuleSetNotes ruleSet={draft} />}
+      <Title order={3} size="h5">
+        {t('compare.title')}
+      </Title>
+      <ComparisonResult query={comparison} />
+    </ReasonDialog>
+  );
+}
+
+/** Reverts to the previous rule set, after showing what changes. */
 export function UndoButton({ state: { canUndo, version, published } }: { state: PolicyState }) {
   const { t } = useTranslation();
   const can = useCan();
@@ -106,6 +219,7 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
       <SecondaryButton onClick={() => setOpened(true)}>{t('rules.undo')}</SecondaryButton>
       <ReasonDialog
         opened={opened}
+        size="lg"
         title={t('rules.undo')}
         explanation={t('rules.undoText')}
         blocked={!before.data}
@@ -119,7 +233,7 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
             ruleSet && (
               <>
                 <RuleSetNotes ruleSet={ruleSet} />
-                <DraftDiff before={published?.source ?? ''} after={ruleSet.source} />
+                <RuleChanges before={published?.book ?? NO_RULES} after={ruleSet.book} />
               </>
             )
           }
@@ -141,7 +255,8 @@ export function RuleSetNotes({ ruleSet: { book, problems, gaps } }: { ruleSet: A
           <List size="sm">
             {problems.map(({ path, message }) => (
               <List.Item key={`${path} ${message}`}>
-                <strong>{book.rules[Number(path.split('.')[1])]?.name}</strong>: {message}
+                <strong>{book.rules[Number(path.split('.')[1])]?.name ?? t('rules.settings')}</strong>:{' '}
+                {message}
               </List.Item>
             ))}
           </List>

@@ -86,5 +86,6 @@ function useMissing(): 'servers' | 'policy' | 'rule' | null {
 
 const usesWebmail = ({ rules }: RuleSet): boolean =>
   rules
+    .filter(({ disabled }) => !disabled)
     .flatMap(({ passes }) => passes.flatMap(({ actions }) => actions))
     .some((one) => one.do === 'linkFiles' || (one.do === 'encrypt' && one.methods.includes('webmail')));

@@ -100,7 +100,7 @@ function CommandRow({ name, words: keywords, children, onChange }: CommandRowPro
       </RowTitle>
       <TextField
         aria-label={t('commands.written', { name })}
-        value={text}
+        value={String(parseKeywords(text)) === String(keywords) ? text : [keywords].flat().join(', ')}
         onChange={(typed) => {
           setText(typed);
           onChange(parseKeywords(typed));

@@ -6,6 +6,7 @@ import { useTranslation } from 'react-i18next';
 import type { Condition } from '../../../api/types.ts';
 import { IconButton, SubtleButton } from '../../../components/buttons.tsx';
 import { SelectField } from '../../../components/fields.tsx';
+import { timeZone } from '../../../components/time-zone.ts';
 import {
   type Group as ConditionGroup,
   type ConditionKind,
@@ -14,6 +15,7 @@ import {
   conditionValue,
   isGroup,
   kindOf,
+  type SingleKind,
   useConditionKinds,
 } from './condition-kinds.ts';
 import { ConditionValue } from './condition-value.tsx';
@@ -26,8 +28,51 @@ interface ConditionEditorProps {
 }
 
 const GROUPS: readonly ConditionGroup[] = ['all', 'any', 'not'];
+/** The heading under which each kind is offered. The order is that of the list. */
+const HEADINGS: Readonly<Record<SingleKind, string>> = {
+  ...{ direction: 'general', always: 'general' },
+  ...{
+    sender: 'people',
+    recipient: 'people',
+    group: 'people',
+    attribute: 'people',
+    enrolled: 'people',
+    senderIsOurs: 'people',
+  },
+  ...{
+    subjectContains: 'subject',
+    command: 'subject',
+    label: 'subject',
+    sensitivity: 'subject',
+    priority: 'subject',
+    header: 'subject',
+  },
+  ...{
+    attachment: 'content',
+    sizeOver: 'content',
+    isCalendar: 'content',
+    isBounce: 'content',
+    nullSender: 'content',
+  },
+  ...{
+    possible: 'encryption',
+    isEncrypted: 'encryption',
+    isSigned: 'encryption',
+    pdfPassword: 'encryption',
+    webmailAccount: 'encryption',
+  },
+  ...{
+    time: 'arrival',
+    listener: 'arrival',
+    submittedBy: 'arrival',
+    peerTls: 'arrival',
+    spf: 'arrival',
+    dkim: 'arrival',
+    dmarc: 'arrival',
+  },
+};
+const SECTIONS = [...Map.groupBy(Object.keys(HEADINGS) as SingleKind[], (kind) => HEADINGS[kind])];
 const NEW_CONDITION: Condition = { direction: 'outgoing' };
-const LOCAL_ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
 
 export function ConditionEditor({ condition, commands, onChange, onRemove }: ConditionEditorProps) {
   const { t } = useTranslation();
@@ -37,7 +82,7 @@ export function ConditionEditor({ condition, commands, onChange, onRemove }: Con
   const choose = (next: ConditionKind): void => {
     if (next === 'not') onChange({ not: NEW_CONDITION });
     else if (next === 'time')
-      onChange(conditionOf(next, { ...(kinds.time.begin as object), zone: LOCAL_ZONE }));
+      onChange(conditionOf(next, { ...(kinds.time.begin as object), zone: timeZone() }));
     else if (!isGroup(next)) onChange(conditionOf(next, kinds[next].begin));
     // Switching between `all` and `any` keeps the members.
     else onChange(conditionOf(next, kind === 'all' || kind === 'any' ? value : [condition]));
@@ -48,8 +93,14 @@ export function ConditionEditor({ condition, commands, onChange, onRemove }: Con
       value={kind}
       onChange={choose}
       data={[
-        ...Object.keys(kinds).map((k) => ({ value: k, label: conditionText(t, `${k}.name`) })),
-        ...GROUPS.map((k) => ({ value: k, label: t(`condition.${k}`) })),
+        ...SECTIONS.map(([heading, members]) => ({
+          group: t(`condition.heading.${heading}`),
+          items: members.map((k) => ({ value: k, label: conditionText(t, `${k}.name`) })),
+        })),
+        {
+          group: t('condition.heading.combine'),
+          items: GROUPS.map((k) => ({ value: k, label: t(`condition.${k}`) })),
+        },
       ]}
     />
   );

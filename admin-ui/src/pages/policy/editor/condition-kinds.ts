@@ -49,6 +49,10 @@ export function kindOf(condition: Condition): ConditionKind {
   return kind as ConditionKind; // A condition has exactly one key.
 }
 
+/** The conditions that must all hold. */
+export const conjunctsOf = (condition: Condition): Condition[] =>
+  'all' in condition ? condition.all.flatMap(conjunctsOf) : [condition];
+
 export function conditionValue(condition: Condition): unknown {
   return Object.values(condition)[0];
 }

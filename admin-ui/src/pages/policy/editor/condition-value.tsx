@@ -11,7 +11,7 @@ import {
   GroupValue,
 } from './directory-value.tsx';
 import { useListNames } from './policy-context.ts';
-import { withOptional } from './shared-fields.tsx';
+import { focusIfEmpty, withOptional } from './shared-fields.tsx';
 import { type Time, TimeValue } from './time-value.tsx';
 
 interface ConditionValueProps extends FieldProps<unknown> {
@@ -72,7 +72,9 @@ export function ConditionValue({ field, kind, value, commands, onChange }: Condi
         />
       );
     case 'text':
-      return <TextField aria-label={label} value={String(value)} onChange={onChange} />;
+      return (
+        <TextField aria-label={label} value={String(value)} onChange={onChange} {...focusIfEmpty(value)} />
+      );
     case 'time':
       return <TimeValue weekdays={field.weekdays} value={value as Time} onChange={onChange} />;
     case 'texts':
@@ -92,6 +94,7 @@ export function ConditionValue({ field, kind, value, commands, onChange }: Condi
         <TagsInput
           aria-label={t('condition.patterns')}
           data={lists}
+          {...focusIfEmpty(value)}
           placeholder={t('condition.patternsHelp')}
           w={{ base: '100%', sm: 320 }}
           value={[value].flat().map(String)}

@@ -1,77 +1,90 @@
-/** Describes rules in prose, for operators and auditors who do not read the source. Pure. */
+/** Describes conditions and actions as pairs of label and value, which read correctly in every language. Pure. */
 import i18next, { type TFunction } from 'i18next';
 import type { Action, Condition, Pass } from '../../../api/types.ts';
+import { formatNumber } from '../../../components/format.tsx';
 import {
   type ConditionField,
   type ConditionKinds,
   conditionText,
   conditionValue,
+  conjunctsOf,
   kindOf,
   type SingleKind,
 } from './condition-kinds.ts';
 import type { Attachment } from './condition-value.tsx';
+import type { AttributeCondition, GroupCondition } from './directory-value.tsx';
 import { type Time, weekdayName } from './time-value.tsx';
 
-/** Nested groups are put in parentheses. */
-export function describeCondition(
-  condition: Condition,
-  kinds: ConditionKinds,
-  t: TFunction,
-  inner = false,
-): string {
-  const joined = (members: readonly Condition[], conjunction: string): string => {
-    const text = members
-      .map((member) => describeCondition(member, kinds, t, members.length > 1))
-      .join(` ${conjunction} `);
-    return inner && members.length > 1 ? `(${text})` : text;
-  };
-  if ('all' in condition)
-    return condition.all.length === 0 ? t('words.always') : joined(condition.all, t('words.and'));
-  if ('any' in condition)
-    return condition.any.length === 0 ? t('words.never') : joined(condition.any, t('words.or'));
-  if ('not' in condition)
-    return t('words.not', { condition: describeCondition(condition.not, kinds, t, true) });
-  const kind = kindOf(condition) as SingleKind;
-  return describeSingle(kind, kinds[kind].field, conditionValue(condition), t);
+export interface Chip {
+  readonly label: string;
+  /** Empty if the label says it all. */
+  readonly value: string;
 }
+
+export const chipsText = (chips: readonly Chip[]): string =>
+  chips.map(({ label, value }) => (value === '' ? label : `${label}: ${value}`)).join(' · ');
+
+/** One chip for each condition that must hold. */
+export function conditionChips(condition: Condition, kinds: ConditionKinds, t: TFunction): Chip[] {
+  const nested = (member: Condition): string => {
+    const text = describeCondition(member, kinds, t);
+    return 'any' in member || conjunctsOf(member).length > 1 ? `(${text})` : text;
+  };
+  const parts = conjunctsOf(condition);
+  return (parts.length === 0 ? [{ always: true } as const] : parts).map((part): Chip => {
+    if ('not' in part) return { label: t('condition.not'), value: nested(part.not) };
+    if ('any' in part) return { label: t('condition.any'), value: part.any.map(nested).join('; ') || '–' };
+    const kind = kindOf(part) as SingleKind;
+    return singleChip(kind, kinds[kind].field, conditionValue(part), t);
+  });
+}
+
+export const describeCondition = (condition: Condition, kinds: ConditionKinds, t: TFunction): string =>
+  chipsText(conditionChips(condition, kinds, t));
 
 const MEGABYTE = 1024 ** 2;
 
-function describeSingle(kind: SingleKind, field: ConditionField, operand: unknown, t: TFunction): string {
+const listed = (values: unknown): string => [values].flat().join(', ');
+
+function singleChip(kind: SingleKind, field: ConditionField, operand: unknown, t: TFunction): Chip {
   const phrase = (name: string, params = {}): string => conditionText(t, `${kind}.${name}`, params);
+  const label = phrase('name');
   switch (field.type) {
+    case 'nothing':
+      return { label, value: '' };
     case 'yesno':
-      return phrase(operand === true ? 'yes' : 'no');
+      return { label, value: t(operand === true ? 'dryRun.seen.yes' : 'dryRun.seen.no') };
     case 'choice':
-      return phrase(`says.${operand}`);
+      return { label, value: phrase(`labels.${operand}`) };
     case 'texts':
     case 'patterns':
-      return phrase('says', { value: [operand].flat().join(` ${t('words.or')} `) });
-    case 'megabytes':
-      return phrase('says', { value: Number((Number(operand) / MEGABYTE).toFixed(2)) });
-    case 'time':
-      return phrase('says', { value: describeTime(operand as Time, field.weekdays, phrase, t) });
-    case 'attachment':
-      return describeAttachment(operand as Attachment, phrase, t('words.and'));
-    case 'header': {
-      const { name, matches: value } = operand as { name: string; matches?: string };
-      return value === undefined
-        ? phrase('isThere', { field: name })
-        : phrase('says', { field: name, value });
-    }
-    case 'group': {
-      const { of, is } = operand as { of: string; is: string | string[] };
-      return phrase('says', { who: phrase(`of.${of}`), value: [is].flat().join(` ${t('words.or')} `) });
-    }
-    case 'attribute': {
-      const { of, name, matches } = operand as { of: string; name: string; matches: string | string[] };
-      const value = [matches].flat().join(` ${t('words.or')} `);
-      return phrase('says', { who: phrase(`of.${of}`), name, value });
-    }
-    case 'nothing':
     case 'command':
     case 'text':
-      return phrase('says', { value: operand });
+      return { label, value: listed(operand) };
+    case 'megabytes': {
+      const megabytes = formatNumber(Number(operand) / MEGABYTE);
+      return { label, value: `${megabytes} MB` };
+    }
+    case 'time':
+      return { label, value: describeTime(operand as Time, field.weekdays, phrase) };
+    case 'attachment':
+      return { label, value: describeAttachment(operand as Attachment, phrase) };
+    case 'header': {
+      const { name, matches } = operand as { name: string; matches?: string };
+      return { label: `${label} ${name}`, value: matches ?? phrase('isThere') };
+    }
+    case 'group': {
+      const { of, is } = operand as GroupCondition;
+      return { label: phrase(`of.${of}`), value: listed(is) };
+    }
+    case 'attribute': {
+      const { of, name, matches } = operand as AttributeCondition;
+      const isDepartment = name.toLowerCase() === 'department';
+      return {
+        label: phrase(`of.${of}`, { name: isDepartment ? phrase('department') : name }),
+        value: listed(matches),
+      };
+    }
   }
 }
 
@@ -79,11 +92,10 @@ function describeTime(
   { weekdays = [], hours, days, from, until, zone }: Time,
   allWeekdays: readonly string[],
   phrase: (name: string, params?: object) => string,
-  t: TFunction,
 ): string {
   const names = weekdays.map((day) => weekdayName(allWeekdays.indexOf(day), i18next.language));
   return [
-    ...(names.length > 0 ? [names.join(` ${t('words.or')} `)] : []),
+    ...(names.length > 0 ? [names.join(', ')] : []),
     ...(days === undefined ? [] : [phrase('days', { value: days })]),
     ...(from === undefined ? [] : [phrase('from', { value: from })]),
     ...(until === undefined ? [] : [phrase('until', { value: until })]),
@@ -95,92 +107,68 @@ function describeTime(
 function describeAttachment(
   { any, name, type, countOver }: Attachment,
   phrase: (name: string, params?: object) => string,
-  and: string,
 ): string {
   if (any === false) return phrase('none');
-  const parts: string[] = [];
-  if (name !== undefined) parts.push(phrase('named', { value: name }));
-  if (type !== undefined) parts.push(phrase('ofType', { value: type }));
-  if (countOver !== undefined) parts.push(phrase('more', { count: countOver }));
-  return parts.length === 0 ? phrase('any') : parts.join(` ${and} `);
+  const count = countOver === undefined ? undefined : phrase('more', { value: countOver });
+  return [name, type, count].filter(Boolean).join(', ') || phrase('any');
 }
 
-function describeSign(action: Extract<Action, { do: 'sign' }>, t: TFunction): string {
-  const { method, form, timeStamp } = action;
-  const signer = action.as ? [t(`signAs.${action.as}`)] : [];
-  const stamp = timeStamp ? [t(`timeStampDemand.${timeStamp}`)] : [];
-  const how = [...signer, t(`signForm.${form}`), ...stamp].join(', ');
-  return method
-    ? t('actionWords.signWith', { method: t(`technology.${method}`), form: how })
-    : t('actionWords.sign', { form: how });
-}
-
-const describeKinds = (kinds: readonly string[], t: TFunction): string =>
-  kinds.map((kind) => t(`technology.${kind}`)).join(', ');
-
-function describeVerify({ tagSubject, inBody }: Extract<Action, { do: 'verify' }>, t: TFunction): string {
-  const subject = { problems: 'verifyTagProblems', true: 'verifyTag', false: 'verify' }[String(tagSubject)];
-  const description = t(`actionWords.${subject}`);
-  return inBody ? `${description} (${t(`inBody.${inBody}`)})` : description;
-}
-
-function describeAction(action: Action, t: TFunction): string {
+/** The action's parameters, without those that have their default value. */
+function detailsOf(action: Action, t: TFunction): (string | false | undefined)[] {
+  const technologies = (kinds: readonly string[]): string =>
+    listed(kinds.map((kind) => t(`technology.${kind}`)));
   switch (action.do) {
     case 'sign':
-      return describeSign(action, t);
-    case 'encrypt': {
-      const methods = action.methods.map((m) => t(`technology.${m}`)).join(` ${t('words.else')} `);
-      return t('actionWords.encrypt', {
-        methods,
-        otherwise: t(`otherwise.${action.otherwise}`),
-        headers: [
-          ...(action.to ? [t(`encryptTo.${action.to}`)] : []),
-          t(`headersWords.${action.headers}`),
-        ].join(', '),
-      });
-    }
+      return [
+        action.method && t(`technology.${action.method}`),
+        action.as && t(`signAs.${action.as}`),
+        action.form === 'opaque' && t('signForm.opaque'),
+        action.timeStamp && t(`timeStampDemand.${action.timeStamp}`),
+      ];
+    case 'encrypt':
+      return [
+        technologies(action.methods),
+        t(`otherwise.${action.otherwise}`),
+        action.to && t(`encryptTo.${action.to}`),
+        action.headers === 'hidden' && t('headersWords.hidden'),
+      ];
     case 'verify':
-      return describeVerify(action, t);
+      return [
+        action.tagSubject && t(`tagSubject.${action.tagSubject}`),
+        action.inBody && t(`inBody.${action.inBody}`),
+      ];
     case 'attachKeys':
-      return t('actionWords.attachKeys', { kinds: describeKinds(action.kinds, t) });
+      return [technologies(action.kinds)];
     case 'linkFiles':
-      return t('actionWords.linkFiles', {
-        size: action.above,
-        otherwise: t(`filesOtherwise.${action.otherwise}`),
-      });
+      return [`> ${formatNumber(action.above)} MB`, t(`filesOtherwise.${action.otherwise}`)];
     case 'makeKeys':
-      return t('actionWords.makeKeys', {
-        kinds: describeKinds(action.kinds, t),
-        who: t(`keysFor.${action.for}`),
-      });
+      return [technologies(action.kinds), t(`keysFor.${action.for}`)];
     case 'forward':
-      return t('actionWords.forward', {
-        addresses: action.to.join(', '),
-        how: t(`forwardTo.${action.instead ? 'instead' : 'beside'}`),
-      });
+      return [listed(action.to), t(`forwardTo.${action.instead ? 'instead' : 'beside'}`)];
     case 'alert':
-      return t('actionWords.alert', { addresses: action.to.join(', ') });
+      return [listed(action.to)];
     case 'addHeader':
-      return t('actionWords.addHeader', { name: action.name, value: action.value });
+      return [`${action.name}: ${action.value}`];
     case 'deleteHeader':
-      return t('actionWords.deleteHeader', { name: action.name });
+      return [action.name];
     case 'backToSender':
-      return t(action.text ? 'actionWords.backWith' : 'actionWords.backToSender', {
-        text: action.text ?? '',
-      });
+      return [action.text];
     case 'hold':
-      return t(action.reason ? 'actionWords.holdWith' : 'actionWords.hold', { reason: action.reason ?? '' });
+      return [action.reason];
     case 'acknowledge':
     case 'nothing':
     case 'decrypt':
     case 'delete':
-      return t(`actionWords.${action.do}`);
+      return [];
   }
 }
 
-export function describePass(pass: Pass, t: TFunction): string[] {
-  const description = pass.actions.map((action) => describeAction(action, t));
-  return pass.deliverTo === undefined
-    ? description
-    : [...description, t('actionWords.deliverTo', { address: pass.deliverTo })];
+export function passChips({ actions, deliverTo }: Pass, t: TFunction): Chip[] {
+  return [
+    ...actions.map((action) => ({
+      label: t(`action.${action.do}`),
+      value: detailsOf(action, t).filter(Boolean).join('; '),
+    })),
+    ...(deliverTo === undefined ? [] : [{ label: t('rules.deliverTo'), value: deliverTo }]),
+  ];
 }

@@ -7,6 +7,7 @@ import { directoryNamesQuery } from '../../../api/queries.ts';
 import { type FieldProps, SelectField } from '../../../components/fields.tsx';
 import { conditionText } from './condition-kinds.ts';
 import { useListNames } from './policy-context.ts';
+import { focusIfEmpty } from './shared-fields.tsx';
 
 type Who = 'sender' | 'recipient';
 type Patterns = string | string[];
@@ -30,7 +31,7 @@ export function GroupValue({ value, onChange }: FieldProps<GroupCondition>) {
   const { t } = useTranslation();
   return (
     <Group gap="xs">
-      <WhoSelect kind="group" value={value.of} onChange={(of) => onChange({ ...value, of })} />
+      <WhoSelect value={value.of} onChange={(of) => onChange({ ...value, of })} />
       <NamePatterns
         label={t('condition.groups')}
         known={useNames()?.groups ?? []}
@@ -47,7 +48,7 @@ export function AttributeValue({ value, onChange }: FieldProps<AttributeConditio
   const attribute = attributes.find(({ name }) => name.toLowerCase() === value.name.trim().toLowerCase());
   return (
     <Group gap="xs">
-      <WhoSelect kind="attribute" value={value.of} onChange={(of) => onChange({ ...value, of })} />
+      <WhoSelect value={value.of} onChange={(of) => onChange({ ...value, of })} />
       <Autocomplete
         aria-label={t('condition.attributeName')}
         data={attributes.map(({ name }) => name)}
@@ -64,15 +65,15 @@ export function AttributeValue({ value, onChange }: FieldProps<AttributeConditio
   );
 }
 
-function WhoSelect({ kind, ...field }: FieldProps<Who> & { kind: 'group' | 'attribute' }) {
+function WhoSelect(field: FieldProps<Who>) {
   const { t } = useTranslation();
   return (
     <SelectField
-      aria-label={t('condition.value')}
+      aria-label={t('condition.party')}
       {...field}
       data={(['sender', 'recipient'] as const).map((who) => ({
         value: who,
-        label: conditionText(t, `${kind}.of.${who}`),
+        label: conditionText(t, `${who}.name`),
       }))}
     />
   );
@@ -89,6 +90,7 @@ function NamePatterns({ label, known, value, onChange }: NamePatternsProps) {
   return (
     <TagsInput
       aria-label={label}
+      {...focusIfEmpty(value)}
       placeholder={t('condition.nameOrAny')}
       w={{ base: '100%', sm: 280 }}
       data={[...new Set([...lists, ...known])]}

@@ -85,7 +85,8 @@ function Entries({ label, name, entries, onChange }: EntriesProps) {
       autosize
       minRows={2}
       maxRows={12}
-      value={text}
+      // The text is stale if the edits were discarded, or another tab changed them.
+      value={linesOf(text).join() === entries.join() ? text : entries.join('\n')}
       onChange={(event) => {
         setText(event.currentTarget.value);
         onChange(linesOf(event.currentTarget.value));

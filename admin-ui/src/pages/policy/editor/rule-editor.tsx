@@ -4,7 +4,7 @@ import { Group, Stack } from '@mantine/core';
 import { IconPlus, IconTrash, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { Action, Pass, Rule } from '../../../api/types.ts';
-import { AddButton, IconButton, SecondaryButton, SubtleButton } from '../../../components/buttons.tsx';
+import { AddButton, IconButton, SubtleButton } from '../../../components/buttons.tsx';
 import { SelectField, TextField } from '../../../components/fields.tsx';
 import { Problems, RowTitle } from '../../../components/text.tsx';
 import { ActionFields } from './action-fields.tsx';
@@ -13,15 +13,16 @@ import { withOptional } from './shared-fields.tsx';
 
 const PASSES_MAX = 10; // The rule language's limit.
 
+const lacksValue = (when: Rule['when']): boolean => /:(?:\[\]|"")[,}]/.test(JSON.stringify(when));
+
 interface RuleEditorProps {
   readonly rule: Rule;
   readonly commands: readonly string[];
   readonly problems: readonly string[];
   onChange(rule: Rule): void;
-  onDone(): void;
 }
 
-export function RuleEditor({ rule, commands, problems, onChange, onDone }: RuleEditorProps) {
+export function RuleEditor({ rule, commands, problems, onChange }: RuleEditorProps) {
   const { t } = useTranslation();
   return (
     <Stack gap="md">
@@ -29,8 +30,8 @@ export function RuleEditor({ rule, commands, problems, onChange, onDone }: RuleE
         label={t('rules.name')}
         value={rule.name}
         maxLength={200}
+        {...(!lacksValue(rule.when) && { 'data-autofocus': true })}
         onChange={(input) => onChange({ ...rule, name: input })}
-        autoFocus
       />
       <fieldset className="sg-fieldset" aria-label={t('rules.when')}>
         <RowTitle mb={6}>{t('rules.when')}</RowTitle>
@@ -54,8 +55,10 @@ export function RuleEditor({ rule, commands, problems, onChange, onDone }: RuleE
           }
         />
       ))}
-      <Problems problems={problems} />
-      <Group justify="space-between">
+      <Problems
+        problems={problems.length > 0 && lacksValue(rule.when) ? [t('rules.valueMissing')] : problems}
+      />
+      <Group>
         <AddButton
           variant="subtle"
           disabled={rule.passes.length >= PASSES_MAX}
@@ -63,7 +66,6 @@ export function RuleEditor({ rule, commands, problems, onChange, onDone }: RuleE
         >
           {t('rules.addPass')}
         </AddButton>
-        <SecondaryButton onClick={onDone}>{t('rules.done')}</SecondaryButton>
       </Group>
     </Stack>
   );
@@ -95,7 +97,25 @@ const ACTIONS: { readonly [W in Action['do']]: Extract<Action, { do: W }> } = {
   acknowledge: { do: 'acknowledge' },
   alert: { do: 'alert', to: [] },
 };
-const ACTION_NAMES = Object.keys(ACTIONS) as Action['do'][];
+
+/** The heading under which each action is offered. The order is that of the list. */
+const HEADINGS: Readonly<Record<Action['do'], string>> = {
+  ...{ encrypt: 'protection', sign: 'protection', decrypt: 'protection', verify: 'protection' },
+  ...{
+    nothing: 'delivery',
+    hold: 'delivery',
+    backToSender: 'delivery',
+    delete: 'delivery',
+    forward: 'delivery',
+  },
+  ...{ linkFiles: 'message', addHeader: 'message', deleteHeader: 'message' },
+  ...{ attachKeys: 'keys', makeKeys: 'keys', acknowledge: 'notifications', alert: 'notifications' },
+};
+const SECTIONS = [...Map.groupBy(Object.keys(HEADINGS) as Action['do'][], (name) => HEADINGS[name])];
+
+const nextAction = ({ actions }: Pass): Action =>
+  [ACTIONS.sign, ACTIONS.encrypt].find((one) => !actions.some((action) => action.do === one.do)) ??
+  ACTIONS.acknowledge;
 
 /** Edits one pass of a rule: its actions in order, and where its copy is delivered. */
 function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
@@ -111,12 +131,15 @@ function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
         <Stack gap="xs" align="flex-start">
           {pass.actions.map((action, index) => (
             // biome-ignore lint/suspicious/noArrayIndexKey: actions are identified only by position.
-            <Group key={index} gap="xs">
+            <Group key={index} gap="xs" className="sg-action">
               <SelectField
                 aria-label={t('action.kind')}
                 value={action.do}
                 onChange={(choice) => withActions(pass.actions.with(index, ACTIONS[choice]))}
-                data={ACTION_NAMES.map((name) => ({ value: name, label: t(`action.${name}`) }))}
+                data={SECTIONS.map(([heading, names]) => ({
+                  group: t(`action.heading.${heading}`),
+                  items: names.map((name) => ({ value: name, label: t(`action.${name}`) })),
+                }))}
               />
               <ActionFields
                 action={action}
@@ -133,7 +156,7 @@ function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
           ))}
           <SubtleButton
             leftSection={<IconPlus size={15} aria-hidden />}
-            onClick={() => withActions([...pass.actions, ACTIONS.sign])}
+            onClick={() => withActions([...pass.actions, nextAction(pass)])}
           >
             {t('action.add')}
           </SubtleButton>

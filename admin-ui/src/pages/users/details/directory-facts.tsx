@@ -87,7 +87,7 @@ function Rules({ rules }: Pick<UserView, 'rules'>) {
       {rules.map(({ rule, condition, answer }) => (
         <List.Item key={`${rule} ${JSON.stringify(condition)}`}>
           <StatusBadge tone={TONES[answer]} wraps>
-            {rule}: {describeCondition(condition, kinds, t)}: {t(`person.answer.${answer}`)}
+            {rule}: {describeCondition(condition, kinds, t)} – {t(`person.answer.${answer}`)}
           </StatusBadge>
         </List.Item>
       ))}

@@ -1,0 +1,144 @@
+/** Adds a rule from a template, and edits a rule in the side panel. Every change goes straight into the unsaved edits. */
+import { Button, Group, Menu } from '@mantine/core';
+import { Fragment, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import type { Rule } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { AddButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { SidePanel } from '../../../components/side-panel.tsx';
+import { Hint } from '../../../components/text.tsx';
+import { RuleSetNamesProvider } from './policy-context.ts';
+import { RuleEditor } from './rule-editor.tsx';
+import {
+  enteredValues,
+  positionFor,
+  RULE_TEMPLATES,
+  type RuleTemplate,
+  uniqueName,
+} from './rule-templates.ts';
+import type { Draft } from './use-draft.ts';
+
+const VALUES_CHARS_MAX = 80; // A rule's name is limited to 200 characters.
+
+/** The open rule is either new, or has an `original` to restore on Cancel. */
+type OpenRule = { readonly index: number } & (
+  | { readonly template: RuleTemplate }
+  | { readonly original: Rule }
+);
+
+export type RuleEditing = ReturnType<typeof useRuleEditing>;
+
+export function useRuleEditing(draft: Draft) {
+  const { t } = useTranslation();
+  const [open, setOpen] = useState<OpenRule | null>(null);
+  const { rules } = draft.ruleSet;
+  const setRules = (next: Rule[]): void => draft.change((ruleSet) => ({ ...ruleSet, rules: next }));
+  const nameFor = (template: RuleTemplate, rule: Rule, others: readonly Rule[]): string => {
+    const value = enteredValues(rule).join(', ').slice(0, VALUES_CHARS_MAX);
+    const key = `ruleTemplates.${template}`;
+    return uniqueName(others, t(value === '' ? `${key}.title` : [`${key}.name`, `${key}.title`], { value }));
+  };
+  const insert = (template: RuleTemplate, rule: Rule, others: readonly Rule[]): void => {
+    const index = positionFor(others, rule);
+    setRules(others.toSpliced(index, 0, rule));
+    setOpen({ index, template });
+  };
+  return {
+    open,
+    add(template: RuleTemplate): void {
+      const rule = { name: '', ...RULE_TEMPLATES[template] };
+      insert(template, { ...rule, name: nameFor(template, rule, rules) }, rules);
+    },
+    edit: (index: number): void => setOpen({ index, original: rules[index]! }),
+    /** A new rule's position follows its content, and so does its name until the operator types one. */
+    change(rule: Rule): void {
+      if (!open) return;
+      if ('original' in open) {
+        setRules(rules.with(open.index, rule));
+        return;
+      }
+      const others = rules.toSpliced(open.index, 1);
+      const isAutomatic = rule.name === nameFor(open.template, rules[open.index]!, others);
+      insert(
+        open.template,
+        isAutomatic ? { ...rule, name: nameFor(open.template, rule, others) } : rule,
+        others,
+      );
+    },
+    cancel(): void {
+      if (open)
+        setRules('original' in open ? rules.with(open.index, open.original) : rules.toSpliced(open.index, 1));
+      setOpen(null);
+    },
+    close: (): void => setOpen(null),
+  };
+}
+
+export function AddRuleMenu({ onAdd }: { onAdd(template: RuleTemplate): void }) {
+  const { t } = useTranslation();
+  return (
+    <Menu position="bottom-start">
+      <Menu.Target>
+        <AddButton>{t('rules.add')}</AddButton>
+      </Menu.Target>
+      <Menu.Dropdown maw="calc(100vw - 1rem)">
+        {(Object.keys(RULE_TEMPLATES) as RuleTemplate[]).map((template) => (
+          <Fragment key={template}>
+            {(template === 'exempt' || template === 'blank') && <Menu.Divider />}
+            <Menu.Item onClick={() => onAdd(template)}>{t(`ruleTemplates.${template}.title`)}</Menu.Item>
+          </Fragment>
+        ))}
+      </Menu.Dropdown>
+    </Menu>
+  );
+}
+
+interface RulePanelProps {
+  readonly draft: Draft;
+  readonly editing: RuleEditing;
+  onPublish(): void;
+}
+
+export function RulePanel({ draft, editing, onPublish }: RulePanelProps) {
+  const { t } = useTranslation();
+  const mayPublish = useCan()('policy.publish');
+  const { open } = editing;
+  const { rules, commands } = draft.ruleSet;
+  const rule = open && rules[open.index];
+  if (!open || !rule) return null;
+  const template = 'template' in open ? open.template : null;
+  const next = rules[open.index + 1];
+  const problems = draft.problemsOf(rule);
+  return (
+    <SidePanel title={t(template ? 'rules.add' : 'rules.editTitle')} onClose={editing.close}>
+      {template && (
+        <Hint>
+          {t(`ruleTemplates.${template}.text`)}{' '}
+          {next && t('rules.insertedAbove', { position: open.index + 1, rule: next.name })}
+        </Hint>
+      )}
+      <RuleSetNamesProvider value={draft.ruleSet}>
+        <RuleEditor
+          rule={rule}
+          commands={Object.keys(commands)}
+          problems={problems}
+          onChange={editing.change}
+        />
+      </RuleSetNamesProvider>
+      <ErrorNotice error={draft.save.error} />
+      {draft.problems.some((problem) => draft.ruleOf(problem)?.name !== rule.name) && (
+        <Notice tone="bad" title={t('rules.problemsElsewhere')} />
+      )}
+      <Group justify="flex-end" gap="sm" className="sg-panel-buttons">
+        <SecondaryButton onClick={editing.cancel}>{t('cancel')}</SecondaryButton>
+        <SecondaryButton onClick={editing.close}>{t('rules.done')}</SecondaryButton>
+        {mayPublish && draft.isEdited && !draft.isOutdated && (
+          <Button loading={draft.save.isPending} onClick={onPublish}>
+            {t('rules.publish')}
+          </Button>
+        )}
+      </Group>
+    </SidePanel>
+  );
+}

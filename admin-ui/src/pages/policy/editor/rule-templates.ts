@@ -1,0 +1,83 @@
+/** The templates for a new rule, and the position at which a new rule takes effect. Pure. */
+import type { Action, Condition, Rule } from '../../../api/types.ts';
+
+const OUTGOING: Condition = { direction: 'outgoing' };
+const SIGN: Action = { do: 'sign', form: 'clear' };
+const SIGN_AND_ENCRYPT: Action[] = [
+  SIGN,
+  { do: 'encrypt', methods: ['smime', 'openpgp', 'pdf'], otherwise: 'back-to-sender', headers: 'copied' },
+];
+const PROGRAMS = '/\\.(exe|com|scr|bat|cmd|msi|js|vbs|ps1|lnk)$/';
+
+const template = (actions: Action[], ...all: Condition[]): Omit<Rule, 'name'> => ({
+  when: { all },
+  passes: [{ actions }],
+});
+
+/** A value that the operator must supply is empty, so that the rule cannot be saved without it. */
+export const RULE_TEMPLATES = {
+  department: template(SIGN_AND_ENCRYPT, OUTGOING, {
+    attribute: { of: 'sender', name: 'department', matches: [] },
+  }),
+  group: template(SIGN_AND_ENCRYPT, OUTGOING, { group: { of: 'sender', is: [] } }),
+  senders: template(SIGN_AND_ENCRYPT, OUTGOING, { sender: [] }),
+  partner: template(SIGN_AND_ENCRYPT, OUTGOING, { recipient: [] }),
+  keyword: template(SIGN_AND_ENCRYPT, OUTGOING, { subjectContains: '' }),
+  exempt: template([SIGN], OUTGOING, { recipient: [] }),
+  meetings: template([{ do: 'nothing' }], OUTGOING, { isCalendar: true }),
+  attachment: template([{ do: 'hold' }], { direction: 'incoming' }, { attachment: { name: PROGRAMS } }),
+  blank: template(SIGN_AND_ENCRYPT, OUTGOING),
+};
+export type RuleTemplate = keyof typeof RULE_TEMPLATES;
+
+/** The values that the operator has entered for a template, from which the rule's name is made. */
+export function enteredValues({ when }: Rule): string[] {
+  const last = 'all' in when ? when.all.at(-1) : undefined;
+  if (!last) return [];
+  const value =
+    'attribute' in last ? last.attribute.matches : 'group' in last ? last.group.is : Object.values(last)[0];
+  return [value].flat().filter((one): one is string => typeof one === 'string' && one !== '');
+}
+
+export function uniqueName(rules: readonly Rule[], baseName: string): string {
+  const names = new Set(rules.map((rule) => rule.name));
+  let name = baseName;
+  for (let n = 2; names.has(name); n++) name = `${baseName} ${n}`;
+  return name;
+}
+
+const membersOf = (c: Condition): Condition[] | null =>
+  'all' in c ? c.all : 'any' in c ? c.any : 'not' in c ? [c.not] : null;
+
+/** Null if the condition does not require one direction. */
+const directionOf = (c: Condition): string | null =>
+  'direction' in c ? c.direction : 'all' in c ? (c.all.map(directionOf).find(Boolean) ?? null) : null;
+
+const GENERAL_KINDS = ['always', 'direction', 'senderIsOurs', 'enrolled', 'possible'];
+
+/** Whether the condition describes mail at large, not particular senders, recipients or content. */
+const isGeneral = (c: Condition): boolean =>
+  membersOf(c)?.every(isGeneral) ?? GENERAL_KINDS.some((kind) => kind in c);
+
+const actionsOf = ({ passes }: Rule): Action[] => passes.flatMap(({ actions }) => actions);
+
+const stops = (rule: Rule): boolean =>
+  actionsOf(rule).some((action) => ['hold', 'backToSender', 'delete'].includes(action.do));
+
+const alwaysEncrypts = (rule: Rule): boolean =>
+  actionsOf(rule).some((action) => action.do === 'encrypt' && action.otherwise !== 'clear');
+
+/**
+ * Where to insert a rule so that it applies, without overriding a stricter one. It goes above the general rules for its
+ * direction. A rule that always encrypts also goes above the exceptions, and one that stops mail above every rule.
+ */
+export function positionFor(rules: readonly Rule[], rule: Rule): number {
+  if (stops(rule)) return 0;
+  const direction = directionOf(rule.when);
+  const position = rules.findIndex((other) => {
+    const otherDirection = directionOf(other.when);
+    if (direction && otherDirection && direction !== otherDirection) return false;
+    return isGeneral(other.when) || (alwaysEncrypts(rule) && !stops(other) && !alwaysEncrypts(other));
+  });
+  return position === -1 ? rules.length : position;
+}

@@ -1,0 +1,66 @@
+/** The settings that apply to all rules. They belong to the rule set, and are published with it. */
+import { Stack } from '@mantine/core';
+import type { RuleSet, SourceProblem } from '../../../api/types.ts';
+import { CommandsEditor } from './commands-editor.tsx';
+import { NamesEditor } from './names-editor.tsx';
+import {
+  MeetingRequestsOption,
+  RuleSetSwitch,
+  WeakCiphersEditor,
+  WinmailOption,
+} from './rule-set-options.tsx';
+import type { Draft } from './use-draft.ts';
+
+const problemsOf = (part: 'lists' | 'days', problems: readonly SourceProblem[]): string[] =>
+  problems.flatMap(({ path, message }) => {
+    const [first, ...fieldPath] = path.split('.');
+    return first === part ? [`${fieldPath.join(' ')}: ${message}`] : [];
+  });
+
+/** Omits the key if there are no names, so that older gateways can still read the rule set. */
+function withNames(ruleSet: RuleSet, part: 'lists' | 'days', named: Record<string, string[]>): RuleSet {
+  const { [part]: _, ...others } = ruleSet;
+  return Object.keys(named).length === 0 ? others : { ...others, [part]: named };
+}
+
+/** Without `draft`, the settings are read-only. */
+export function SettingsTab({ ruleSet, draft }: { ruleSet: RuleSet; draft: Draft | null }) {
+  const problems = draft?.problems ?? [];
+  const onChange: Draft['change'] = (update) => draft?.change(update);
+  const set =
+    <Key extends keyof RuleSet>(key: Key) =>
+    (value: RuleSet[Key]) =>
+      onChange((current) => ({ ...current, [key]: value }));
+  return (
+    <fieldset className="sg-fieldset" disabled={!draft?.isEditable}>
+      <Stack gap="md">
+        <CommandsEditor value={ruleSet.commands} onChange={set('commands')} />
+        <RuleSetSwitch
+          texts="commandsMayUnprotect"
+          value={ruleSet.commandsMayUnprotect ?? false}
+          onChange={set('commandsMayUnprotect')}
+        />
+        <NamesEditor
+          texts="lists"
+          named={ruleSet.lists ?? {}}
+          problems={problemsOf('lists', problems)}
+          onChange={(lists) => onChange((current) => withNames(current, 'lists', lists))}
+        />
+        <NamesEditor
+          texts="namedDays"
+          named={ruleSet.days ?? {}}
+          problems={problemsOf('days', problems)}
+          onChange={(days) => onChange((current) => withNames(current, 'days', days))}
+        />
+        <RuleSetSwitch texts="autocrypt" value={ruleSet.autocrypt ?? true} onChange={set('autocrypt')} />
+        <RuleSetSwitch texts="detachKeys" value={ruleSet.detachKeys ?? false} onChange={set('detachKeys')} />
+        <MeetingRequestsOption
+          value={ruleSet.meetingRequests ?? 'encrypted'}
+          onChange={set('meetingRequests')}
+        />
+        <WinmailOption value={ruleSet.unpackWinmail} onChange={set('unpackWinmail')} />
+        <WeakCiphersEditor value={ruleSet.weakCiphers ?? []} onChange={set('weakCiphers')} />
+      </Stack>
+    </fieldset>
+  );
+}

@@ -1,0 +1,111 @@
+/** The operator's working copy of a rule set: the unsaved edits, else the saved draft, else the published rules. */
+import { useState } from 'react';
+import { api } from '../../../api/client.ts';
+import { VIEWED_AT } from '../../../api/past.ts';
+import { invalidate } from '../../../api/query-client.ts';
+import type { PolicyState, Rule, RuleSet, SourceProblem } from '../../../api/types.ts';
+import { useUnsavedEdits } from '../../../auth/unsaved-edits.ts';
+import { useCan, useSession } from '../../../auth/use-session.ts';
+import { useAction } from '../../../components/use-action.ts';
+import { usePolicyScope } from './policy-context.ts';
+
+interface Edits {
+  /** The version of the saved state that the edits started from. */
+  readonly version: number;
+  readonly ruleSet: RuleSet;
+  /** YAML that has not been parsed yet. It supersedes `ruleSet`. */
+  readonly source?: string;
+}
+
+export const NO_RULES: RuleSet = { version: 1, commands: {}, rules: [] };
+
+export const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
+
+export type Draft = ReturnType<typeof useDraft>;
+
+export function useDraft(state: PolicyState) {
+  const scope = usePolicyScope();
+  const session = useSession();
+  const mayEdit = useCan()('policy.saveDraft') && VIEWED_AT === null;
+  const owner = scope.organisation ?? session.organisation ?? '';
+  const [stored, setEdits] = useUnsavedEdits<Edits>([session.name, 'policy', owner]);
+  const edits = mayEdit ? stored : null;
+  const saved = (state.draft ?? state.published)?.book ?? NO_RULES;
+  const unedited: Edits = { version: state.version, ruleSet: saved };
+  /** The errors that the last check found, and the rules that their paths refer to. */
+  const [failed, setFailed] = useState<{ rules: readonly Rule[]; problems: readonly SourceProblem[] } | null>(
+    null,
+  );
+
+  const change = (update: (ruleSet: RuleSet) => RuleSet): void =>
+    setEdits((current) => {
+      const { version, ruleSet } = current ?? unedited;
+      const next = update(ruleSet);
+      return isSame(next, saved) ? null : { version, ruleSet: next };
+    });
+
+  /** Returns null, and keeps the problems for display, if the edits are invalid. */
+  const validate = async ({ ruleSet, source }: Edits): Promise<RuleSet | null> => {
+    const { book, problems } =
+      source === undefined
+        ? { book: ruleSet, ...(await api.policy.sourceOf.mutate({ book: { ...ruleSet } })) }
+        : await api.policy.checkSource.mutate({ source });
+    setFailed(problems.length > 0 ? { rules: source === undefined ? ruleSet.rules : [], problems } : null);
+    return problems.length > 0 ? null : book;
+  };
+
+  const parseSource = useAction(async (): Promise<boolean> => {
+    if (edits?.source === undefined) return true;
+    const ruleSet = await validate(edits);
+    if (ruleSet) change(() => ruleSet);
+    return ruleSet !== null;
+  });
+
+  /** Resolves to the version that contains the edits, or null if they are invalid. */
+  const save = useAction(async (): Promise<number | null> => {
+    if (!edits) return state.version;
+    const book = await validate(edits);
+    if (!book) return null;
+    try {
+      await api.policy.saveDraft.mutate({ ...scope, book, version: edits.version });
+    } finally {
+      await invalidate(['policy']); // After a conflict, this loads the other operator's draft.
+    }
+    const version = edits.version + 1;
+    // Keep whatever was typed while the request was under way.
+    setEdits((current) => (current === null || isSame(current, edits) ? null : { ...current, version }));
+    return version;
+  });
+
+  const problems = (edits && failed?.problems) ?? [];
+  const ruleOf = ({ path }: SourceProblem): Rule | undefined =>
+    failed?.rules[Number(/^rules\.(\d+)/.exec(path)?.[1])];
+  return {
+    ruleSet: edits?.ruleSet ?? saved,
+    source: edits?.source,
+    isEdited: edits !== null,
+    /** A scheduled draft is locked. */
+    isEditable: mayEdit && !state.draft?.schedule,
+    /** Someone else has saved or published since the edits began. */
+    isOutdated: edits !== null && edits.version !== state.version && !save.isPending,
+    problems,
+    /** Empty if the rule has changed since the last check. */
+    problemsOf: (rule: Rule): string[] =>
+      problems.filter((problem) => isSame(ruleOf(problem), rule)).map(({ message }) => message),
+    ruleOf,
+    change,
+    changeSource: (source: string): void => setEdits((current) => ({ ...(current ?? unedited), source })),
+    parseSource,
+    save,
+    discard(): void {
+      setEdits(() => null);
+      setFailed(null);
+      save.reset();
+    },
+    /** Lets the next save replace the state of that version. */
+    overwrite(version: number): void {
+      setEdits((current) => current && { ...current, version });
+      save.reset();
+    },
+  };
+}

@@ -1,0 +1,136 @@
+/** The differences between two rule sets in words: rules that are added, removed, changed or moved, and changed settings. */
+import { diffArrays } from 'diff';
+import type { TFunction } from 'i18next';
+import { useTranslation } from 'react-i18next';
+import type { Rule, RuleSet } from '../../api/types.ts';
+import { Caption, Hint, LongText, StatusBadge, type Tone } from '../../components/text.tsx';
+import { isSame } from './editor/use-draft.ts';
+import { ActionChips, ConditionChips } from './rule-chips.tsx';
+
+const LISTED_MAX = 50;
+const ENTRIES_MAX = 20;
+
+const TONES = {
+  added: 'good',
+  enabled: 'good',
+  changed: 'calm',
+  moved: 'calm',
+  disabled: 'warn',
+  removed: 'warn',
+} satisfies Record<string, Tone>;
+
+interface RuleChange {
+  readonly kind: keyof typeof TONES;
+  readonly rule: Rule;
+  readonly position: number;
+  /** Set if the conditions or actions differ. */
+  readonly old?: Rule | undefined;
+}
+
+function ruleChanges(before: readonly Rule[], after: readonly Rule[]): RuleChange[] {
+  const olds = new Map(before.map((rule) => [rule.name, rule]));
+  const names = new Set(after.map(({ name }) => name));
+  const order = diffArrays(
+    [...olds.keys()].filter((name) => names.has(name)),
+    [...names].filter((name) => olds.has(name)),
+  );
+  const moved = new Set(order.flatMap(({ added, value }) => (added ? value : [])));
+  return [
+    ...after.flatMap((rule, index): RuleChange[] => {
+      const position = index + 1;
+      const old = olds.get(rule.name);
+      if (!old) return [{ kind: rule.disabled ? 'disabled' : 'added', rule, position }];
+      const isChanged = !isSame([old.when, old.passes], [rule.when, rule.passes]);
+      const change = { rule, position, old: isChanged ? old : undefined };
+      if (!old.disabled !== !rule.disabled)
+        return [{ kind: rule.disabled ? 'disabled' : 'enabled', ...change }];
+      if (moved.has(rule.name)) return [{ kind: 'moved', ...change }];
+      return isChanged ? [{ kind: 'changed', ...change }] : [];
+    }),
+    ...before.flatMap((rule, index): RuleChange[] =>
+      names.has(rule.name) ? [] : [{ kind: 'removed', rule, position: index + 1 }],
+    ),
+  ];
+}
+
+/** The values of each setting, by label. */
+function settingsOf(ruleSet: RuleSet, t: TFunction): Map<string, readonly string[]> {
+  const { commandsMayUnprotect = false, autocrypt = true, detachKeys = false } = ruleSet;
+  const named = (topic: string, values: Readonly<Record<string, string | string[]>> = {}) =>
+    Object.entries(values).map(
+      ([name, value]) => [`${t(`${topic}.title`)}: ${name}`, [value].flat()] as const,
+    );
+  return new Map<string, readonly string[]>([
+    ...named('commands', ruleSet.commands),
+    ...named('lists', ruleSet.lists),
+    ...named('namedDays', ruleSet.days),
+    ...Object.entries({ commandsMayUnprotect, autocrypt, detachKeys }).map(
+      ([topic, isOn]) => [`${t(`${topic}.title`)}: ${t(`${topic}.on`)}`, [t(isOn ? 'yes' : 'no')]] as const,
+    ),
+    [t('meetingRequests.title'), [t(`meetingRequests.${ruleSet.meetingRequests ?? 'encrypted'}`)]],
+    [t('unpackWinmail.title'), [t(`unpackWinmail.${ruleSet.unpackWinmail ?? 'unlessSigned'}`)]],
+    [t('weakCiphers.title'), ruleSet.weakCiphers?.map((cipher) => cipher.toUpperCase()) ?? []],
+  ]);
+}
+
+function settingChanges(before: RuleSet, after: RuleSet, t: TFunction) {
+  const [olds, news] = [settingsOf(before, t), settingsOf(after, t)];
+  const without = (values: readonly string[] = [], others: readonly string[] = []): string[] => [
+    ...new Set(values).difference(new Set(others)),
+  ];
+  return [...new Set([...news.keys(), ...olds.keys()])]
+    .map((label) => ({
+      label,
+      removed: without(olds.get(label), news.get(label)),
+      added: without(news.get(label), olds.get(label)),
+    }))
+    .filter(
+      ({ label, removed, added }) => removed.length + added.length > 0 || olds.has(label) !== news.has(label),
+    );
+}
+
+export function RuleChanges({ before, after }: { before: RuleSet; after: RuleSet }) {
+  const { t } = useTranslation();
+  const rules = ruleChanges(before.rules, after.rules);
+  const settings = settingChanges(before, after, t);
+  if (rules.length + settings.length === 0) return <Hint>{t('ruleChanges.none')}</Hint>;
+  const more = (all: readonly unknown[], max: number): string | false =>
+    all.length > max && t('directory.more', { count: all.length - max });
+  const entries = (side: string, values: readonly string[]) =>
+    values.length > 0 && (
+      <LongText>
+        {t(`ruleChanges.${side}`)}: {values.slice(0, ENTRIES_MAX).join(', ')} {more(values, ENTRIES_MAX)}
+      </LongText>
+    );
+  return (
+    <ul className="sg-changes">
+      {rules.slice(0, LISTED_MAX).map(({ kind, rule, position, old }) => (
+        <li key={`${kind} ${position}`}>
+          <StatusBadge tone={TONES[kind]} wraps>
+            {t(`ruleChanges.${kind}`, { rule: rule.name, position })}
+          </StatusBadge>
+          {old && (
+            <>
+              <Caption>{t('ruleChanges.before')}</Caption>
+              <ConditionChips rule={old} />
+              <ActionChips rule={old} />
+              <Caption>{t('ruleChanges.after')}</Caption>
+            </>
+          )}
+          <ConditionChips rule={rule} />
+          <ActionChips rule={rule} />
+        </li>
+      ))}
+      {rules.length > LISTED_MAX && <li>{more(rules, LISTED_MAX)}</li>}
+      {settings.map(({ label, removed, added }) => (
+        <li key={label}>
+          <StatusBadge tone="calm" wraps>
+            {label}
+          </StatusBadge>
+          {entries('dropped', removed)}
+          {entries('new', added)}
+        </li>
+      ))}
+    </ul>
+  );
+}

@@ -1,0 +1,242 @@
+/** The rules in the order of evaluation, with the number of recent messages that each decided. */
+import { Switch, VisuallyHidden } from '@mantine/core';
+import {
+  IconArrowBarToDown,
+  IconArrowBarToUp,
+  IconArrowDown,
+  IconArrowUp,
+  IconCopy,
+  IconListDetails,
+  IconPencil,
+  IconTrash,
+} from '@tabler/icons-react';
+import { useQuery } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { PolicyState, Rule } from '../../api/types.ts';
+import { HistoryLink } from '../../auth/history-link.tsx';
+import { useCan } from '../../auth/use-session.ts';
+import { IconButton } from '../../components/buttons.tsx';
+import { formatNumber } from '../../components/format.tsx';
+import { EmptyList } from '../../components/layout.tsx';
+import { TextLink } from '../../components/links.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { DataTable } from '../../components/lists.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { RowMenu } from '../../components/row-menu.tsx';
+import { Problems, StatusBadge } from '../../components/text.tsx';
+import { useConditionKinds } from './editor/condition-kinds.ts';
+import { chipsText, describeCondition, passChips } from './editor/describe-rule.ts';
+import { usePolicyScope } from './editor/policy-context.ts';
+import { uniqueName } from './editor/rule-templates.ts';
+import { withOptional } from './editor/shared-fields.tsx';
+import type { Draft } from './editor/use-draft.ts';
+import { ActionChips, ConditionChips } from './rule-chips.tsx';
+
+interface Row {
+  readonly rule: Rule;
+  readonly index: number;
+  /** The name, unless the edits use it twice. */
+  readonly key: string;
+}
+
+function rowsOf(rules: readonly Rule[]): Row[] {
+  const names = new Set<string>();
+  return rules.map((rule, index) => {
+    const key = names.has(rule.name) ? `${index}\n${rule.name}` : rule.name;
+    names.add(rule.name);
+    return { rule, index, key };
+  });
+}
+
+/** The rule that a message trace links to. */
+export function linkedRule(): string | undefined {
+  if (!location.hash.startsWith('#rule')) return undefined;
+  try {
+    return decodeURIComponent(location.hash).slice('#rule:'.length);
+  } catch {
+    return location.hash.slice('#rule:'.length); // The name contains a percent sign.
+  }
+}
+
+interface RuleTableProps {
+  readonly state: PolicyState;
+  readonly rules: readonly Rule[];
+  /** Null makes the table read-only. */
+  readonly draft: Draft | null;
+  readonly openIndex: number | undefined;
+  onOpen(index: number): void;
+}
+
+export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableProps) {
+  const { t } = useTranslation();
+  const kinds = useConditionKinds();
+  const scope = usePolicyScope();
+  const hits = useHits(state);
+  const [linked] = useState(linkedRule);
+  const [moved, setMoved] = useState<{ rule: string; position: number } | null>(null);
+  const rows = rowsOf(rules);
+  const published = new Set(state.published?.book.rules.map(({ name }) => name));
+  const openKey = rows[openIndex ?? -1]?.key ?? linked;
+  const update = (change: (current: Rule[]) => Rule[]): void =>
+    draft?.change((ruleSet) => ({ ...ruleSet, rules: change(ruleSet.rules) }));
+  const move = ({ rule, index }: Row, to: number): void => {
+    update((current) => current.toSpliced(index, 1).toSpliced(to, 0, rule));
+    setMoved({ rule: rule.name, position: to + 1 });
+  };
+  const stateOf = ({ disabled }: Rule): string => t(disabled ? 'rules.off' : 'rules.on');
+  const columns: Column<Row>[] = [
+    {
+      label: t('rules.column.rule'),
+      value: ({ rule }) => rule.name,
+      width: '19%',
+      render: ({ rule, index }) => (
+        <span className="sg-rule-name" ref={rule.name === linked ? scrollIntoView : undefined}>
+          <span>{index + 1}.</span> <b>{rule.name}</b>
+        </span>
+      ),
+    },
+    {
+      label: t('rules.column.enabled'),
+      value: ({ rule }) => stateOf(rule),
+      fit: 'nowrap',
+      render: ({ rule, index }) =>
+        draft ? (
+          <Switch
+            aria-label={t('rules.tool.enable', { rule: rule.name })}
+            checked={!rule.disabled}
+            onChange={({ currentTarget: { checked } }) =>
+              update((current) => current.with(index, withOptional(rule, 'disabled', checked ? '' : true)))
+            }
+          />
+        ) : (
+          <StatusBadge tone={rule.disabled ? 'none' : 'good'}>{stateOf(rule)}</StatusBadge>
+        ),
+    },
+    {
+      label: t('rules.when'),
+      width: '28%',
+      value: ({ rule }) => describeCondition(rule.when, kinds, t),
+      render: ({ rule }) => (
+        <>
+          <ConditionChips rule={rule} brief={draft !== null} />
+          <Problems problems={draft?.problemsOf(rule) ?? []} />
+        </>
+      ),
+    },
+    {
+      label: t('rules.then'),
+      width: '30%',
+      value: ({ rule }) => rule.passes.map((pass) => chipsText(passChips(pass, t))).join(' / '),
+      render: ({ rule }) => <ActionChips rule={rule} brief={draft !== null} />,
+    },
+    ...hits.columns,
+  ];
+  return (
+    <>
+      {hits.warning && <Notice tone="warn" title={hits.warning} />}
+      <DataTable
+        name={t('rules.tab')}
+        ordered
+        rows={rows}
+        columns={columns}
+        rowKey={({ key }) => key}
+        openKey={openKey}
+        followKey={openIndex === undefined ? (moved?.rule ?? linked) : openKey}
+        {...(draft && { onOpen: ({ index }: Row) => onOpen(index) })}
+        empty={<EmptyList icon={IconListDetails} topic="rules.none" />}
+        rowActions={(row) => (
+          <>
+            {published.has(row.rule.name) && (
+              <HistoryLink of="rule" id={row.rule.name} {...(!state.isCommon && scope)} />
+            )}
+            {draft && (
+              <RuleTools row={row} last={rules.length - 1} move={move} update={update} onOpen={onOpen} />
+            )}
+          </>
+        )}
+      />
+      <VisuallyHidden role="status">{moved && t('ruleChanges.moved', moved)}</VisuallyHidden>
+    </>
+  );
+}
+
+const scrollIntoView = (element: HTMLElement | null): void => element?.scrollIntoView({ block: 'center' });
+
+/** The column of hit counts, if the operator may see them, and what is missing from it. */
+function useHits({ published }: PolicyState): { columns: Column<Row>[]; warning: string | null } {
+  const { t } = useTranslation();
+  const can = useCan();
+  const scope = usePolicyScope();
+  const { data, error, isEnabled } = useQuery({
+    queryKey: ['rule-hits', scope, published?.position],
+    queryFn: () => api.decisions.hits.query(scope),
+    enabled: can('decisions.hits'),
+    staleTime: 60_000,
+  });
+  const byRule = new Map(data?.rules.map((one) => [one.rule, one]));
+  const column: Column<Row> = {
+    label: t('rules.column.hits'),
+    value: ({ rule }) => byRule.get(rule.name)?.messages ?? null,
+    fit: 'number',
+    render({ rule: { name } }) {
+      const hits = byRule.get(name);
+      if (!data || !hits) return '–';
+      const count = `${formatNumber(hits.messages)}${hits.isCapped ? '+' : ''}`;
+      if (hits.messages === 0 || !can('mails.list')) return count;
+      const search = { rule: name, since: new Date(data.sinceMs).toISOString() };
+      return (
+        <TextLink to="/mails" search={search} aria-label={t('rules.hitsOf', { hits: count, rule: name })}>
+          {count}
+        </TextLink>
+      );
+    },
+  };
+  const silent = data?.silent.length ? t('rules.hitsMissing', { names: data.silent.join(', ') }) : null;
+  return { columns: isEnabled ? [column] : [], warning: error ? t('rules.hitsFailed') : silent };
+}
+
+interface RuleToolsProps {
+  readonly row: Row;
+  /** The index of the last rule. */
+  readonly last: number;
+  move(row: Row, to: number): void;
+  update(change: (current: Rule[]) => Rule[]): void;
+  onOpen(index: number): void;
+}
+
+function RuleTools({ row, last, move, update, onOpen }: RuleToolsProps) {
+  const { t } = useTranslation();
+  const { rule, index } = row;
+  const label = (tool: string): string => t(`rules.tool.${tool}`, { rule: rule.name });
+  const actions = {
+    edit: () => onOpen(index),
+    copy: () =>
+      update((rules) => rules.toSpliced(index + 1, 0, { ...rule, name: uniqueName(rules, rule.name) })),
+    top: () => move(row, 0),
+    bottom: () => move(row, last),
+    remove: () => update((rules) => rules.toSpliced(index, 1)),
+  };
+  // Not `disabled`, so that the button keeps the focus when the rule reaches the end of the list.
+  const step = (to: number) =>
+    to < 0 || to > last ? { 'aria-disabled': true, 'data-disabled': true } : { onClick: () => move(row, to) };
+  return (
+    <>
+      <IconButton icon={IconArrowUp} label={label('up')} {...step(index - 1)} />
+      <IconButton icon={IconArrowDown} label={label('down')} {...step(index + 1)} />
+      <RowMenu
+        label={label('more')}
+        items={[
+          { action: 'edit', icon: IconPencil, shown: true },
+          { action: 'copy', icon: IconCopy, shown: true },
+          { action: 'top', icon: IconArrowBarToUp, shown: index > 0 },
+          { action: 'bottom', icon: IconArrowBarToDown, shown: index < last },
+          { action: 'remove', icon: IconTrash, shown: true, dangerous: true },
+        ]}
+        labelOf={(action) => t(`rules.menu.${action}`)}
+        onAction={(action) => actions[action]()}
+      />
+    </>
+  );
+}

@@ -1,0 +1,143 @@
+/**
+ * An administrator makes HR's mail always encrypted, in a real browser and on a real gateway.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import type { Locator, Page } from 'playwright-core';
+import { type AdminClient, adminClient } from '#node/admin/client/admin-client.ts';
+import type { RuleHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { loadSettings } from '#node/platform/config/load-settings.ts';
+import { type TestBrowser, testBrowser } from '../../support/e2e/browser.ts';
+import { builtPage } from '../../support/e2e/built-page.ts';
+import { runTryOut, type TryOut } from '../../support/e2e/demo-gateway.ts';
+import { submit } from '../../support/gateway/submit.ts';
+import { until } from '../../support/gateway/until.ts';
+import { type Cli, cli, good } from '../../support/node/admin/cli/cli-run.ts';
+import { PROGRAM } from '../../support/program.ts';
+import { headOf } from './past-questions.ts';
+
+const WAIT_MS = 120_000;
+const [ALICE, BOB] = ['alice@example.org', 'bob@partner.example'];
+const HR_RULE = 'HR always encrypted';
+
+describe('HR always encrypted and still signed', () => {
+  let gateway: TryOut;
+  let browser: TestBrowser;
+  let page: Page;
+  let run: Cli;
+  let admin: AdminClient;
+
+  function fileWith(name: string, text: string): string {
+    writeFileSync(join(gateway.folder, name), text);
+    return join(gateway.folder, name);
+  }
+  async function draft(action: string): Promise<void> {
+    const rule = `{ name: Outgoing, when: { direction: outgoing }, passes: [{ actions: [{ do: ${action} }] }] }`;
+    await good(run('policy', 'draft', fileWith('rules.yaml', `version: 1\nrules: [${rule}]`)));
+  }
+  /** Sends a message from HR, and waits until the rule has decided it and the decision is recorded. */
+  async function send(rule: string, mails: number): Promise<void> {
+    const mail = `From: ${ALICE}\r\nTo: ${BOB}\r\nSubject: Pay\r\n\r\nHello\r\n`;
+    await submit(gateway.insidePort, { from: ALICE, to: [BOB], mail });
+    const hits = async () => (await admin.query<RuleHits>('decisions.hits', {})).rules;
+    await until(
+      async () => (await hits()).find((one) => one.rule === rule)?.messages === mails,
+      WAIT_MS,
+      gateway.output,
+    );
+    const { rows } = await admin.query<{ rows: { spoolId: string }[] }>('mails.list', { rule });
+    const replay = () =>
+      admin.change<{ missing: string[] }>('decisions.replay', { spoolId: rows[0]?.spoolId });
+    await until(async () => (await replay()).missing.length === 0, WAIT_MS, gateway.output);
+  }
+  const explain = () => good(run('policy', 'explain', '--sender', ALICE, '--recipient', BOB));
+  const button = (name: string) => page.getByRole('button', { name, exact: true }).last();
+
+  before(async () => {
+    builtPage();
+    [gateway, browser] = await Promise.all([runTryOut([process.execPath, PROGRAM]), testBrowser()]);
+    const config = join(gateway.folder, 'sealgate.yaml');
+    run = cli('--config', config);
+    admin = adminClient(layoutOf(loadSettings(config, undefined).data));
+    const staff = fileWith('staff.csv', `mail,department\n${ALICE},HR\n`);
+    await good(run('people', 'import', staff, '--yes', '--reason', 'staff'));
+    await draft('sign');
+    await good(run('policy', 'publish', '--reason', 'sign everything'));
+    await send('Outgoing', 1);
+    page = await browser.context.newPage();
+    await page.emulateMedia({ reducedMotion: 'reduce' });
+    await page.goto(gateway.webUrl);
+    await page.locator('input[autocomplete=username]').fill('admin');
+    const password = /password (\S+) \(shown only now\)/.exec(gateway.output())?.[1] ?? '';
+    await page.locator('input[autocomplete=current-password]').fill(password);
+    await page.keyboard.press('Enter');
+    await page.getByRole('heading', { name: 'Overview' }).waitFor();
+  });
+  after(async () => {
+    await browser?.dispose();
+    await gateway?.remove();
+  });
+
+  it('takes six clicks from the overview', async () => {
+    assert.doesNotMatch(await explain(), /encrypted and signed/i);
+    let clicks = 0;
+    const click = (target: Locator): Promise<void> => {
+      clicks += 1;
+      return target.click();
+    };
+    await click(page.getByRole('link', { name: 'Policy', exact: true }));
+    await click(button('Add rule'));
+    await click(page.getByRole('menuitem', { name: 'for a department' }));
+    await click(page.getByRole('option', { name: 'HR' }));
+    await click(button('Publish'));
+    await page.getByText(`Added at position 1: ${HR_RULE}`).waitFor();
+    await page.getByText('Checked 1 message').waitFor();
+    await page.getByText('Newly encrypted: 1 recipient').waitFor();
+    await page.keyboard.type('ticket 4711');
+    await click(button('Publish'));
+    await page.getByText('— ticket 4711').waitFor();
+    assert.ok(clicks <= 6);
+    assert.match(await explain(), /encrypted and signed with S\/MIME/i);
+  });
+
+  it('counts the messages of the new rule', async () => {
+    await send(HR_RULE, 1);
+    assert.match(await good(run('policy', 'hits')), /HR always encrypted +1\nOutgoing +1/);
+    await page.reload();
+    await page.getByRole('link', { name: new RegExp(`^1: .*${HR_RULE}`) }).click();
+    await page.waitForURL(/\/mails\?.*rule=HR/);
+    await page.getByText(BOB).first().waitFor();
+    await page.goBack();
+  });
+
+  it('warns that disabling it loses the encryption, and skips it once published', async () => {
+    await page.getByRole('switch', { name: HR_RULE }).press('Space');
+    await button('Publish').click();
+    await page.getByText(`Disabled: ${HR_RULE}`).waitFor();
+    await page.getByText('Mail to 2 recipients is encrypted under the published rules').waitFor();
+    assert.equal(await page.getByText('Mail would lose its signature').count(), 0);
+    await page.getByLabel('Reason').fill('pause');
+    await button('Publish anyway').click();
+    await page.getByText('— pause').waitFor();
+    assert.doesNotMatch(await explain(), new RegExp(HR_RULE));
+  });
+
+  it('opens the past on the published rules, although there was a draft', async () => {
+    await draft('nothing');
+    await page.goto(`${gateway.webUrl}/rules?at=${await headOf(admin)}`);
+    await page.getByText('There is an unpublished draft').waitFor();
+    assert.deepEqual(await page.locator('.sg-rule-name b').allTextContents(), [HR_RULE, 'Outgoing']);
+    assert.equal(await page.getByRole('switch', { name: HR_RULE }).count(), 0);
+  });
+
+  it('warns on the command line that a draft loses the signature', async () => {
+    const output = await good(run('policy', 'publish', '--reason', 'no signatures'));
+    assert.match(output, /2 messages to 2 recipients[\s\S]*LOST PROTECTION: mail to 2 recipients was signed/);
+    assert.doesNotMatch(output, /was encrypted/);
+  });
+});
