@@ -136,9 +136,9 @@ describe('directories on the Users page', () => {
     const { page } = stage;
     await page.setViewportSize(DESK);
     await page.goto(`${stage.web.url}/people/directories`);
-    const branch = page.getByRole('row', { name: /^Branch/ });
+    const branch = page.getByRole('row', { name: /Branch/ });
     await branch.getByText('Last synchronised').waitFor();
-    const office = page.getByRole('row', { name: /^Head office/ });
+    const office = page.getByRole('row', { name: /Head office/ });
     await office.getByRole('button', { name: 'Preview first sync' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('Group board: 12 users before, 0 after').waitFor();
@@ -184,7 +184,7 @@ describe('directories on the Users page', () => {
     await dialog.getByRole('button', { name: 'Save' }).click();
     await dialog.getByText('Changes from Factory').waitFor();
     await dialog.getByRole('button', { name: 'Cancel' }).click();
-    const factory = page.getByRole('row', { name: /^Factory/ });
+    const factory = page.getByRole('row', { name: /Factory/ });
     await factory.getByText('live lookups enabled').waitFor();
     await stage.fitsWidth('directories on a phone');
     await stage.shot('directories-phone');
@@ -248,7 +248,7 @@ describe('directories on the Users page', () => {
     await dialog.getByRole('button', { name: 'Save' }).click();
     await dialog.getByText('Changes from Branch').waitFor();
     await dialog.getByRole('button', { name: 'Cancel' }).click();
-    const branch = page.getByRole('row', { name: /^Branch/ });
+    const branch = page.getByRole('row', { name: /Branch/ });
     await branch.getByText('awaiting first sync').waitFor();
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('a directory that waits');
