@@ -3,7 +3,7 @@
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
 import { type DirectoryNames, type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
-import { idsOf, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
+import { displayNameOf, idsOf, isAddress, isGroupAddress } from '#domain/users/aliases.ts';
 import { entryKey, type ListEntry, unpacked } from '#domain/users/list-entry.ts';
 import { type GroupPath, groupCycles, groupPaths, withAncestorGroups } from '#domain/users/nested-groups.ts';
 import { type PeopleList, type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
@@ -207,6 +207,12 @@ export class DirectoryProjection extends TableProjection<ImportedList> {
     const [only, another] = this.#indexed().also.get(key) ?? [];
     const isUnique = only !== undefined && another === undefined;
     return direct ?? (isUnique ? (this.#entriesOf(only)[0]?.name ?? null) : null);
+  }
+
+  /** The display name of the one user who has this address. */
+  displayNameOf(address: string): string | null {
+    const entries = this.#entriesOf(this.personOf(address) ?? entryKey(address));
+    return entries.map(displayNameOf).find((name) => name !== null) ?? null;
   }
 
   /** The primary addresses of all users who have this alias. */

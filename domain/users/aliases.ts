@@ -26,6 +26,17 @@ export const accountKey = (uid: string): string => `uid=${entryKey(uid).replace(
 /** The key for a display name or common name. */
 export const displayNameKey = (name: string): string => `${DISPLAY_NAME_PREFIX}${entryKey(name)}`;
 
+/** Stored as written, so that it can be shown. Its `entryKey` is the `displayNameKey`. */
+export const displayNameAlias = (name: string): string => `${DISPLAY_NAME_PREFIX}${name.trim()}`;
+
+/** Prefers a full name to an account name. Earlier versions stored names in lower case, so those are capitalised. */
+export function displayNameOf({ also }: ListEntry): string | null {
+  const names = also.filter((item) => item.startsWith(DISPLAY_NAME_PREFIX)).map(withoutKind);
+  const name = names.find((item) => item.includes(' ')) ?? names[0] ?? null;
+  if (name === null || name !== name.toLowerCase()) return name;
+  return name.replace(/(?<=^|[\s-])\p{Ll}/gu, (letter) => letter.toUpperCase());
+}
+
 export const withoutKind = (name: string): string =>
   name.startsWith(DISPLAY_NAME_PREFIX) ? name.slice(DISPLAY_NAME_PREFIX.length) : name;
 

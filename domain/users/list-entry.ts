@@ -54,13 +54,13 @@ function isProperSubset(before: readonly string[], after: readonly string[]): bo
   return had.size > has.size && [...has].every((group) => had.has(group));
 }
 
-/** Ignores order. */
+/** Ignores order, and the case of aliases. */
 const isSame = (a: ListEntry, b: ListEntry): boolean => canonicalForm(a) === canonicalForm(b);
 
 const canonicalForm = ({ name, also, attributes, groups }: ListEntry): string =>
   JSON.stringify([
     name,
-    also.toSorted(),
+    [...new Set(also.map(entryKey))].sort(),
     groups.toSorted(),
     Object.entries(attributes)
       .map(([attribute, values]) => [attribute, ...values.toSorted()])

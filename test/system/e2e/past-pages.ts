@@ -68,7 +68,7 @@ export function pastPages(staged: () => PastStage): void {
     await page.getByRole('button', { name: 'carl@example.org', exact: true }).waitFor();
     await mark().getByText(`log position ${stage.then.position}.`).waitFor();
     assert.equal(await page.getByText('dora@example.org').count(), 0);
-    assert.equal(await page.getByRole('button', { name: /^Add/ }).count(), 0);
+    assert.equal(await page.getByRole('button', { name: 'Add user' }).count(), 0);
     await look('past-people');
     await go('Back to the present');
     await page.getByRole('button', { name: 'dora@example.org', exact: true }).waitFor();

@@ -28,6 +28,7 @@ const NOT_LOG_STATE: Readonly<Record<string, readonly string[]>> = {
   'certificates.exportMany': ['base64'], // A ZIP file contains its creation time.
   'certificates.get': ['isRevocationUnknown'],
   'certificates.list': ['isRevocationUnknown'],
+  'certificates.of': ['isRevocationUnknown'],
   'directories.list': ['readAtMs'],
   'pdf.policy': ['messengerKey'],
   'residentKeys.read': ['use'],
@@ -70,8 +71,8 @@ const questionsAbout = ({ certificate, laterKey }: Things): Answers => ({
   'pdf.preview': { domain: 'example.org', template: {}, language: 'en', sheet: 'mail' },
   'people.list': {},
   'people.search': {},
-  'people.get': { address: ALICE },
-  'people.locate': { name: ALICE },
+  'people.get': { address: 'dora@example.org' },
+  'people.locate': { name: 'town.example' },
   'externalUsers.list': {},
   'certificates.of': { owner: ALICE },
   'policy.before': {},

@@ -137,7 +137,7 @@ describe('directories on the Users page', () => {
     await page.setViewportSize(DESK);
     await page.goto(`${stage.web.url}/people/directories`);
     const branch = page.getByRole('row', { name: /Branch/ });
-    await branch.getByText('Last synchronised').waitFor();
+    await branch.getByText('No response since').waitFor();
     const office = page.getByRole('row', { name: /Head office/ });
     await office.getByRole('button', { name: 'Preview first sync' }).click();
     const dialog = page.getByRole('dialog');

@@ -32,6 +32,7 @@ export const directoryColumns = (t: TFunction): Column<DirectoryRow>[] => [
   {
     label: t('directories.servers'),
     value: (row) => row.settings.servers.join(', '),
+    width: '24%',
     render: ({ settings, seats }) => (
       <>
         {settings.servers.join(', ')}
@@ -58,7 +59,7 @@ function DirectoryState({ row }: { row: DirectoryRow }) {
       <StatusBadge tone={TONES[state]}>{t(`directories.state.${state}`)}</StatusBadge>
       {condition.kind === 'silent' && (
         <BodyText>
-          {t('directories.silentSince')} <Time atMs={condition.since} />: {condition.why}
+          {t('directories.silentFrom')} <Time atMs={condition.since} />: {condition.why}
         </BodyText>
       )}
       {condition.kind === 'well' && condition.unwritten !== undefined && (

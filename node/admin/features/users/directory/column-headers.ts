@@ -9,6 +9,9 @@ export type ColumnRole =
   | 'login'
   /** A name by which group lists refer to the user. */
   | 'known-as'
+  /** Joined into a name if there is no other. */
+  | 'given-name'
+  | 'surname'
   /** The groups that this user or group belongs to. */
   | 'member-of'
   /** A single group, of which this row describes a member. */
@@ -54,6 +57,10 @@ export const isDnHeader = (title: string): boolean =>
 export function columnRoleOf(title: string, extraHeaders: ReadonlySet<string>): ColumnRole {
   const normalised = normaliseHeader(title);
   if (normalised === 'uid') return extraHeaders.has(normalised) ? 'attribute' : 'known-as';
+  if (!extraHeaders.has(normalised)) {
+    if (/^(?:givenname|firstname|vorname|voornaam)$/.test(normalised)) return 'given-name';
+    if (/^(?:sn|surname|lastname|nachname|achternaam)$/.test(normalised)) return 'surname';
+  }
   const role = HEADER_PATTERNS.find(([, titles]) => titles.test(normalised))?.[0];
   if (role) return role;
   return normalised !== '' && (standardAttribute(title) !== null || extraHeaders.has(normalised))

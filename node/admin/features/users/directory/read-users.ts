@@ -3,7 +3,13 @@
  * addresses, account names and DNs.
  */
 
-import { accountKey, displayNameKey, distinguishedKey, isAddress } from '#domain/users/aliases.ts';
+import {
+  accountKey,
+  displayNameAlias,
+  distinguishedKey,
+  isAddress,
+  withoutKind,
+} from '#domain/users/aliases.ts';
 import { attributeName } from '#domain/users/attribute-names.ts';
 import { addressesIn, oneLine, valuesIn } from '#domain/users/cell-values.ts';
 import { entryKey, type ListEntry } from '#domain/users/list-entry.ts';
@@ -63,12 +69,16 @@ export function readUsers({ rows }: ParsedTable): ReadEntries {
 /** The other names by which group lists may refer to the user. None of them may look like an email address. */
 function otherNamesOf(row: Row): string[] {
   const accounts = row.cells('attribute').filter(({ title }) => normaliseHeader(title) === 'uid');
-  return [...row.cells('known-as'), ...accounts].flatMap(({ title, text }) =>
+  const names = [...row.cells('known-as'), ...accounts].flatMap(({ title, text }) =>
     text
       .split('\n')
       .map(oneLine)
       .flatMap((name) => (name === '' ? [] : keysOf(title, name))),
   );
+  if (names.some((name) => withoutKind(name) !== name)) return names;
+  const parts = [...row.cells('given-name'), ...row.cells('surname')].map(({ text }) => oneLine(text));
+  const fullName = parts.join(' ').trim();
+  return fullName === '' ? names : [...names, ...keysOf('name', fullName)];
 }
 
 /** The kind of name is determined by the column, never by the text. */
@@ -79,7 +89,7 @@ function keysOf(title: string, name: string): string[] {
   if (kind === 'uid') return valuesIn(name).map(accountKey);
   if (kind === 'objectsid') return /^S-[\d-]+$/i.test(name) ? [entryKey(name)] : [];
   if (kind === 'samaccountname') return /[@=:]|^S-1-/i.test(name) ? [] : [entryKey(name)];
-  return name.includes('@') ? [] : [displayNameKey(name)];
+  return name.includes('@') ? [] : [displayNameAlias(name)];
 }
 
 /** The login name is used only if there is no other address, since it may merely look like one. */

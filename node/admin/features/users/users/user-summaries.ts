@@ -30,6 +30,7 @@ type UserModels = Pick<ReadModels, 'people' | 'directory'>;
 
 interface Listing extends PersonFacts {
   readonly addresses: readonly string[];
+  readonly name: string | null;
 }
 
 /** Every search needs the groups of all users. The key is replaced whenever a list changes. */
@@ -41,6 +42,7 @@ function listingOf({ directory }: UserModels, address: string): Listing {
   listings.set(names, known);
   return memoised(known, address, () => ({
     ...directory.about([address]),
+    name: directory.displayNameOf(address),
     addresses: [...new Set(directory.addressesOf(address).map(addressKey))],
   }));
 }
@@ -55,12 +57,12 @@ export function userSummary(models: UserModels, address: string): UserSummary {
   const { people } = models;
   const key = addressKey(address);
   const person = people.person(key);
-  const { attributes, groups, addresses } = listingOf(models, key);
+  const { attributes, groups, addresses, name } = listingOf(models, key);
   const organisation = people.organisationOf(key);
   return {
     address: person?.address ?? address,
     aliases: addresses.filter((other) => other !== key && people.organisationOf(other) === organisation),
-    name: person?.name || null,
+    name: person?.name || name,
     department: attributes.department?.join(', ') || null,
     groups,
     state: stateOf(models, key),

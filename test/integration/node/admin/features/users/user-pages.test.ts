@@ -106,6 +106,21 @@ it('finds the keys of exactly one address or domain, including assigned ones', a
     assert.deepEqual(await of(owner), ['lea@liberty.example'], owner);
 });
 
+it("shows a name from a list's name column, or from its first and last name", async (t) => {
+  const { parts, by, stop } = await realParts();
+  t.after(stop);
+  const csv = 'Email,Name,Last name,First name\na@example.org,Anna de Vries,,\nb@example.org,,McRae,Ben\n';
+  const file = { bytes: Buffer.from(csv), list: '', isPartial: false, encoding: null, columns: [] };
+  await directoryService(parts as never).import({ ...file, confirmed: true }, by('cli'));
+  const { rows } = await usersService(parts).search(ALL);
+  assert.deepEqual(
+    rows.map(({ name }) => name),
+    ['Anna de Vries', 'Ben McRae'],
+  );
+  const lowerCase = { ...file, bytes: Buffer.from(csv.toLowerCase()) };
+  assert.equal((await directoryService(parts as never).preview(lowerCase)).changed.count, 0);
+});
+
 it('has the history of a domain', async () => {
   const { history } = auditService(real.parts.ledger, real.parts.models);
   const kinds = (await history({ of: 'domain', id: 'Town.example' })).map(({ kind }) => kind);
