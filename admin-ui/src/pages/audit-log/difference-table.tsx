@@ -25,7 +25,7 @@ type Row = Difference['rows'][number];
 const TONES = { added: 'calm', removed: 'bad', changed: 'warn' } as const;
 
 const keyOf = ({ section, id }: Row): string => `${section} ${id}`;
-const nameOf = ({ name, id }: Row): string => shortenIds(name || id);
+const nameOf = ({ name, id }: Row): string => shortenIds(name || (id === '*' ? '' : id));
 const distinct = (texts: readonly string[]): string => [...new Set(texts.filter(Boolean))].join('; ');
 const timeOf = ({ events }: Row): number | null => events.at(-1)?.atMs ?? null;
 
@@ -78,7 +78,6 @@ export function DifferenceTable({ result: { from, to, events, total, rows } }: {
         rows={(showsAutomatic ? rows : manual).toSorted((a, b) => (timeOf(b) ?? 0) - (timeOf(a) ?? 0))}
         columns={columnsOf(t)}
         rowKey={keyOf}
-        rowLabel={nameOf}
         openKey={open ? keyOf(open) : undefined}
         onOpen={setOpen}
         toolbar={
@@ -121,7 +120,7 @@ function DifferencePanel({ row, onClose }: { row: Row; onClose(): void }) {
     },
   ];
   return (
-    <SidePanel title={`${t(`past.section.${row.section}`)}: ${nameOf(row)}`} onClose={onClose}>
+    <SidePanel title={[t(`past.section.${row.section}`), nameOf(row)].filter(Boolean).join(': ')} onClose={onClose}>
       {row.events.length > 0 && (
         <Surface flush>
           <Table

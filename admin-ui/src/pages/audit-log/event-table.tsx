@@ -35,7 +35,7 @@ export const eventColumns = <Row extends AuditRow>(
   titleOf = (row: Row): string => eventTitle(t, row),
 ): Column<Row>[] => [
   { label: t('log.column.time'), value: (row) => row.atMs, isTime: true },
-  { label: t('log.actor'), value: (row) => actorName(t, row.actor), filter: true },
+  { label: t('log.actor'), value: (row) => actorName(t, row.actor), filter: true, width: '16%' },
   {
     label: t('log.column.event'),
     value: titleOf,
