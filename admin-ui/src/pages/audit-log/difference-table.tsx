@@ -120,7 +120,10 @@ function DifferencePanel({ row, onClose }: { row: Row; onClose(): void }) {
     },
   ];
   return (
-    <SidePanel title={[t(`past.section.${row.section}`), nameOf(row)].filter(Boolean).join(': ')} onClose={onClose}>
+    <SidePanel
+      title={[t(`past.section.${row.section}`), nameOf(row)].filter(Boolean).join(': ')}
+      onClose={onClose}
+    >
       {row.events.length > 0 && (
         <Surface flush>
           <Table

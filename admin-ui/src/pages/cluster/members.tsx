@@ -233,7 +233,7 @@ function DepartureNotice({ departure, canCancel }: DepartureNoticeProps) {
     <Notice tone="warn" title={t(isInProgress ? 'cluster.drain.title' : 'cluster.drain.stays', { name })}>
       {isInProgress ? <DrainProgress node={node} /> : <BodyText>{failure}</BodyText>}
       <BodyText>{t(isInProgress ? `cluster.drain.${purpose}` : retryHint)}</BodyText>
-      <BodyText>{t('cluster.replace.why', { reason })}</BodyText>
+      {reason !== '' && <BodyText>{t('cluster.replace.why', { reason })}</BodyText>}
       <ErrorNotice error={cancel.error} />
       {canCancel && (
         <Group mt="xs">

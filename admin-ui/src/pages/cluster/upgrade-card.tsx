@@ -107,7 +107,7 @@ function Progress({ upgrade }: { upgrade: UpgradeRow }) {
         </Notice>
       )}
       <StepTimeline steps={gateways} active={done} detailOf={detailOf} />
-      <LongText>{t('cluster.replace.why', { reason })}</LongText>
+      {reason !== '' && <LongText>{t('cluster.replace.why', { reason })}</LongText>}
     </>
   );
 }

@@ -7,7 +7,15 @@ import { newAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Input, Output } from '#node/admin/client/api.ts';
 import { readCaFile } from '#node/platform/config/read-text-file.ts';
-import { type Commands, command, need, option, reason, type Values } from '../core/command.ts';
+import {
+  type Commands,
+  command,
+  need,
+  option,
+  optionalReason,
+  reason,
+  type Values,
+} from '../core/command.ts';
 import { listRows } from '../core/handlers.ts';
 import { formatTime, indent, table, writePrivate } from '../core/output.ts';
 import { digits, out } from '../core/values.ts';
@@ -159,7 +167,7 @@ export const commands: Commands = {
 
   'backup run': command({
     summary: 'Back up this gateway now, test the backup, and wait for the result',
-    options: { reason },
+    options: { reason: optionalReason },
     async run({ api, print }, input) {
       const { name } = await api.backups.start.mutate(input);
       for (; ; await sleep(POLL_MS)) {

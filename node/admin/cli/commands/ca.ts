@@ -11,6 +11,7 @@ import {
   flag,
   need,
   option,
+  optionalReason,
   optionName,
   reason,
   reasonRequired,
@@ -140,7 +141,7 @@ export const commands: Commands = {
 
   'ca request': command({
     summary: "Write a CSR for an issuing CA under your company's root",
-    options: { out, reason },
+    options: { out, reason: optionalReason },
     async run({ api, print }, { out, reason }) {
       const request = await api.authorities.requestAuthority.mutate({ reason });
       writeFileSync(out, request.pem);
@@ -164,7 +165,7 @@ export const commands: Commands = {
   'ca cancel-request': command({
     summary: 'Cancel a CSR; its certificate can no longer be installed',
     args: { authorityId: arg('ID') },
-    options: { reason },
+    options: { reason: optionalReason },
     run: mutate((api) => api.authorities.dropRequest, 'cancelled'),
   }),
 

@@ -315,7 +315,7 @@ export const commands: Commands = {
     summary: 'Set the subaddress separator of an external domain',
     details: 'With +, the default, mail to name+tag@DOMAIN is encrypted for name@DOMAIN.',
     args: { domain: arg('DOMAIN'), mark: arg(unchecked(['+', '-', 'none'])) },
-    options: { reason },
+    options: { reason: optionalReason },
     run: mutate((api) => api.certificates.chooseTagMark, 'done'),
   }),
 
@@ -366,7 +366,7 @@ export const commands: Commands = {
     options: {
       signForm: option(orEmpty(unchecked(['clear', 'opaque', 'rules'])), 'Signature format'),
       subject: option(orEmpty(unchecked(['hidden', 'rules'])), 'Subject protection'),
-      reason,
+      reason: optionalReason,
     },
     async run({ api, print }, { address, profile, signForm, subject: headers, reason }) {
       const change = { address, profile, signForm, headers };

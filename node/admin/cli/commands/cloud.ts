@@ -136,7 +136,7 @@ export const commands: Commands = {
     summary: 'Change the given settings',
     details: 'For Exchange Online, run the script again afterwards.',
     args: { name },
-    options: { domains: option(list('DOMAIN'), DOMAINS), ...settingOptions, reason },
+    options: { domains: option(list('DOMAIN'), DOMAINS), ...settingOptions, reason: optionalReason },
     async run({ api, print }, input) {
       const { name, settings } = await findServer(api, input.name);
       await api.cloud.change.mutate({ name, settings: mergeSettings(settings, input), reason: input.reason });
@@ -237,7 +237,7 @@ export const commands: Commands = {
     summary: 'Turn delivery back to the cloud service on or off',
     details: 'It cannot be turned on until the tests have passed.',
     args: { name, state: arg(onOff) },
-    options: { reason },
+    options: { reason: optionalReason },
     async run({ api, print }, { name, state: on, reason }) {
       await api.cloud.switchReturn.mutate({ name, on, reason });
       print({ name, returns: on }, `the return route is ${on ? 'on' : 'off'}`);
@@ -258,7 +258,7 @@ export const commands: Commands = {
     details:
       'The proof secret shows that a message comes from your Google tenant. The outgoing and incoming secrets mark messages that the gateway has already processed.',
     args: secretArgs,
-    options: { reason },
+    options: { reason: optionalReason },
     run: mutate(
       (api) => api.cloud.changeWord,
       'changed; enter the new secret in the cloud service, then: sealgate cloud drop-old-secret',
@@ -268,7 +268,7 @@ export const commands: Commands = {
   'cloud drop-old-secret': command({
     summary: 'Stop accepting the previous secret',
     args: secretArgs,
-    options: { reason },
+    options: { reason: optionalReason },
     run: mutate((api) => api.cloud.dropOldWord, 'dropped'),
   }),
 

@@ -8,11 +8,10 @@ import {
   type Commands,
   command,
   dryRun,
-  need,
   option,
   optionalArg,
+  optionalReason,
   optionName,
-  reasonRequired,
   UsageError,
 } from '../core/command.ts';
 import { type Lines, table } from '../core/output.ts';
@@ -48,7 +47,7 @@ export const addressCommands: Commands = {
       priority: option(orNull(digits, 'default'), 'Preference among ready gateways, from 1 to 200'),
       gateway: option('NAME', 'Set --interface or --priority for this gateway only'),
       dryRun,
-      reason: reasonRequired('for a change'),
+      reason: optionalReason,
     },
     async run(context, { action = 'show', dryRun, reason, ...values }) {
       const { api, print } = context;
@@ -61,12 +60,7 @@ export const addressCommands: Commands = {
         print(result, result.config.trimEnd());
         return true;
       }
-      if (action === 'remove')
-        return report(
-          context,
-          await api.serviceAddress.remove.mutate({ reason: need(reason, 'reason') }),
-          [],
-        );
+      if (action === 'remove') return report(context, await api.serviceAddress.remove.mutate({ reason }), []);
       if (action === 'show') {
         const status = await api.serviceAddress.status.query();
         print(status, formatStatus(status));
@@ -77,11 +71,7 @@ export const addressCommands: Commands = {
       const request = { ...values, addresses: values.addresses === null ? [] : values.addresses };
       const warnings = await api.serviceAddress.check.mutate(request);
       if (!dryRun)
-        return report(
-          context,
-          await api.serviceAddress.set.mutate({ ...request, reason: need(reason, 'reason') }),
-          warnings,
-        );
+        return report(context, await api.serviceAddress.set.mutate({ ...request, reason }), warnings);
       print({ warnings }, warnings.length === 0 ? 'no problems found' : formatWarnings(warnings));
       return true;
     },

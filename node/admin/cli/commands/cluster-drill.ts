@@ -5,7 +5,7 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { describeNote, drillText } from '#node/admin/features/system/drill/drill-texts.ts';
 import { bracketed } from '#node/platform/config/bracketed.ts';
-import { command, dryRun, flag, need, option, UsageError } from '../core/command.ts';
+import { command, dryRun, flag, option, UsageError } from '../core/command.ts';
 import { formatTime, indent, type Lines, progressReporter, table } from '../core/output.ts';
 import { oneOf, splitList, valueType } from '../core/values.ts';
 
@@ -26,20 +26,17 @@ export const drillCommand = command({
     ),
     dryRun,
     last: flag('Show the most recent drill, or follow the one in progress'),
-    reason: option('TEXT', 'Reason, recorded in the audit log; required to start a drill'),
+    reason: option('TEXT', 'Reason, recorded in the audit log'),
   },
   async run({ api, print }, { skip = [], dryRun, last, reason }) {
     if (last && (dryRun || reason !== undefined || skip.length > 0))
       throw new UsageError('--last takes no other options');
-    if (!last && !dryRun) need(reason, 'reason');
     const plan = last ? null : await api.drill.plan.query({ skip });
     if (plan && (dryRun || plan.obstacles.length > 0)) {
       print(plan, formatPlan(plan));
       return plan.obstacles.length === 0;
     }
-    const started = last
-      ? await api.drill.status.query()
-      : await api.drill.start.mutate({ skip, reason: need(reason, 'reason') });
+    const started = last ? await api.drill.status.query() : await api.drill.start.mutate({ skip, reason });
     if (started === null) throw new CommandFailed(drillText('never'));
     const report = await follow(api, started);
     print(report, formatReport(report));

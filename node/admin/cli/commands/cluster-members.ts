@@ -18,7 +18,7 @@ import {
   dryRunOptions,
   flag,
   need,
-  reason,
+  optionalReason,
   type Values,
 } from '../core/command.ts';
 import { flatten, indent, type Lines, plural, progressReporter } from '../core/output.ts';
@@ -47,7 +47,7 @@ export const membershipCommands: Commands = {
     summary: "Move a gateway's messages to the others, and stop it accepting mail",
     details: `It stays a member. ${MEMBER_DETAILS}`,
     args: { member },
-    options: { cancel: flag('Accept mail again'), reason },
+    options: { cancel: flag('Accept mail again'), reason: optionalReason },
     async run(context, { member, cancel, reason }) {
       const { api, print } = context;
       const target = getMember(await api.cluster.status.query(), member);
@@ -56,7 +56,7 @@ export const membershipCommands: Commands = {
       await followDeparture(api, target);
       print(
         { member: target.node, done: true },
-        `${target.name} has no messages and accepts none, until sealgate cluster drain ${target.name} --cancel --reason TEXT`,
+        `${target.name} has no messages and accepts none, until sealgate cluster drain ${target.name} --cancel`,
       );
     },
   }),
@@ -112,7 +112,7 @@ export const membershipCommands: Commands = {
 const INTERRUPT_NOTE = 'The cluster continues even if you interrupt this command.';
 
 const cancelHint = (verb: 'drain' | 'replace', name: string): string =>
-  `to cancel: sealgate cluster ${verb} ${name} --cancel --reason TEXT`;
+  `to cancel: sealgate cluster ${verb} ${name} --cancel${verb === 'drain' ? '' : ' --reason TEXT'}`;
 
 /** Only for idempotent calls. */
 const withRetries = <Result>(call: () => Promise<Result>): Promise<Result> =>
@@ -234,7 +234,7 @@ export function describeDeparture({
 }: NonNullable<Status['departure']>): string {
   if (failure !== '')
     return `!  the last attempt to ${purpose === 'out' ? 'remove' : 'drain'} ${name} failed. At that time: ${failure}\n   to dismiss this notice: sealgate cluster drain ${name} --cancel --reason TEXT`;
-  return `   ${name} ${purpose === 'out' ? 'is being removed from the cluster' : 'is kept drained'} (${reason}); ${cancelHint('drain', name)}`;
+  return `   ${name} ${purpose === 'out' ? 'is being removed from the cluster' : 'is kept drained'}${reason && ` (${reason})`}; ${cancelHint('drain', name)}`;
 }
 
 /** Resolves once the gateway is removed or, if it is to stay, drained. */

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
-import { command, dryRunOptions, need, option } from '../core/command.ts';
+import { command, dryRun, option, optionalReason } from '../core/command.ts';
 import { progressReporter } from '../core/output.ts';
 
 type Switchover = NonNullable<Output<'cluster.status'>['switchover']>;
@@ -18,7 +18,8 @@ export const switchoverCommand = command({
   details: 'Mail is not interrupted. Changes wait for a few seconds.',
   options: {
     to: option('MEMBER', 'The gateway that is to vote; nothing happens if it already does'),
-    ...dryRunOptions,
+    dryRun,
+    reason: optionalReason,
   },
   async run({ api, print }, { to, dryRun, reason }) {
     const { node, name, from, state } = await api.cluster.switchoverPlan.query({ member: to });
@@ -30,7 +31,7 @@ export const switchoverCommand = command({
       'mail is not interrupted; changes wait for a few seconds',
     ];
     if (dryRun) return print({ voter: node, steps }, steps);
-    await api.cluster.switchover.mutate({ member: node, reason: need(reason, 'reason') });
+    await api.cluster.switchover.mutate({ member: node, reason });
     console.error(
       'The cluster continues even if you interrupt this command. To see the progress: sealgate cluster',
     );

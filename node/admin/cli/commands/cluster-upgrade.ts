@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
-import { command, dryRun, flag, need, option, optionalArg, optionName, UsageError } from '../core/command.ts';
+import { command, dryRun, flag, option, optionalArg, optionName, UsageError } from '../core/command.ts';
 import { formatTime, indent, type Lines, progressReporter, table } from '../core/output.ts';
 import { decimal } from '../core/values.ts';
 
@@ -24,7 +24,7 @@ export const upgradeCommand = command({
     follow: flag('Follow an upgrade in progress'),
     resume: flag('Resume an upgrade that has stopped'),
     cancel: flag('Cancel the upgrade'),
-    reason: option('TEXT', 'Reason, recorded in the audit log; required for a change'),
+    reason: option('TEXT', 'Reason, recorded in the audit log'),
   },
   async run({ api, print }, { version, withoutDrain, minutes, reason, ...modes }) {
     const [mode, another] = Object.entries(modes).flatMap(([key, isSet]) =>
@@ -38,16 +38,16 @@ export const upgradeCommand = command({
       return plan.obstacles.length === 0;
     }
     if (modes.cancel) {
-      await api.upgrade.cancel.mutate({ reason: need(reason, 'reason') });
+      await api.upgrade.cancel.mutate({ reason });
       print(
         { cancelled: true },
         'cancelled: no upgrade is in progress; installed versions are not rolled back',
       );
       return true;
     }
-    if (modes.resume) await api.upgrade.goOn.mutate({ withoutDrain, reason: need(reason, 'reason') });
+    if (modes.resume) await api.upgrade.goOn.mutate({ withoutDrain, reason });
     else if (version !== undefined)
-      await api.upgrade.begin.mutate({ version, withoutDrain, minutes, reason: need(reason, 'reason') });
+      await api.upgrade.begin.mutate({ version, withoutDrain, minutes, reason });
     else if (!modes.follow) {
       if (reason !== undefined)
         throw new UsageError('VERSION is required; --dry-run lists the available ones');
@@ -159,7 +159,7 @@ function describeUpgrade({
 const formatStatus = ({ gateways, witnesses, upgrade, leftOut: skipped }: Status): Lines => [
   table(gateways, { gateway: (g) => g.name, version: (g) => g.version }),
   upgrade && [
-    `started ${formatTime(upgrade.begunAtMs)} by ${upgrade.actor} (${upgrade.reason})`,
+    `started ${formatTime(upgrade.begunAtMs)} by ${upgrade.actor}${upgrade.reason && ` (${upgrade.reason})`}`,
     describeUpgrade(upgrade),
     upgrade.state === 'complete' && witnessSteps(witnesses, upgrade.version),
   ],

@@ -18,11 +18,11 @@ import {
   type CommandContext,
   type Commands,
   command,
-  dryRunOptions,
+  dryRun,
   flag,
-  need,
   option,
   optionalArg,
+  optionalReason,
   UsageError,
   type Values,
 } from '../core/command.ts';
@@ -47,7 +47,8 @@ const changeOptions = {
   site: option('NAME', 'As an override for the gateways of this site'),
   gateway: option('NAME', 'As an override for this gateway'),
   local: flag("In this gateway's sealgate.yaml, which overrides all shared values"),
-  ...dryRunOptions,
+  dryRun,
+  reason: optionalReason,
 };
 
 const SCOPE_DETAILS =
@@ -154,7 +155,8 @@ export const commands: Commands = {
         oneOf(['gateway', 'site', 'cluster'], 'SCOPE'),
         "Record values that differ from the cluster's for this gateway, its site or the cluster: gateway, site or cluster",
       ),
-      ...dryRunOptions,
+      dryRun,
+      reason: optionalReason,
     },
     async run({ api, print }, { differing, dryRun, reason }) {
       if (dryRun) {
@@ -162,7 +164,7 @@ export const commands: Commands = {
         print(plan, formatSharePlan(plan));
         return true;
       }
-      const result = await api.settings.share.mutate({ differing, reason: need(reason, 'reason') });
+      const result = await api.settings.share.mutate({ differing, reason });
       const outcome = await awaitRestart(api, result.outcome);
       const { gateways } = await awaitGateways(api);
       print(
@@ -235,7 +237,7 @@ async function changeSetting(
     );
     return true;
   }
-  const change = { entries, version, reason: need(reason, 'reason') };
+  const change = { entries, version, reason };
   const state = await api.settings.state.query();
   const isNetwork = state.entries.find(({ name }) => name === entry.name)?.keeper === 'network';
   const outcome = await awaitRestart(

@@ -7,11 +7,10 @@ import {
   arg,
   type Commands,
   command,
-  dryRunOptions,
+  dryRun,
   flag,
-  need,
   option,
-  reason,
+  optionalReason,
   required,
   UsageError,
 } from '../core/command.ts';
@@ -81,14 +80,18 @@ export const commands: Commands = {
     summary: 'Replace the connection rules with those in a YAML file',
     details: 'Stops if the new rules would have rejected mail received in the last 7 days.',
     args: { file: arg('FILE') },
-    options: { force: flag('Save the rules even if they would have rejected recent mail'), ...dryRunOptions },
+    options: {
+      force: flag('Save the rules even if they would have rejected recent mail'),
+      dryRun,
+      reason: optionalReason,
+    },
     async run({ api, print }, { file, force, dryRun, reason }) {
       const setRules = api.door.setRules; // legacy name
       const result = await setRules.mutate({
         source: readConfigText(file).text,
         dryRun,
         anyway: force,
-        reason: dryRun ? 'dry run' : need(reason, 'reason'),
+        reason: dryRun ? 'dry run' : reason,
       });
       const { done, problems, missed: wouldReject } = result;
       const isClean = problems.length + wouldReject.length === 0;
@@ -209,7 +212,7 @@ export const commands: Commands = {
       dnsHelo: dnsCheck('the EHLO name'),
       dnsSender: dnsCheck('the sender'),
       dnsRecipient: dnsCheck('the recipient'),
-      reason,
+      reason: optionalReason,
     },
     async run({ api, print }, input) {
       const dns = defined({

@@ -147,7 +147,7 @@ export const commands: Commands = {
   'devices update': command({
     summary: 'Change the given settings of a device',
     args: { name },
-    options: { senders: option('PATTERN,…', SENDERS), ...settingOptions, reason },
+    options: { senders: option('PATTERN,…', SENDERS), ...settingOptions, reason: optionalReason },
     async run({ api, print }, input) {
       const { name, reason } = input;
       const device = await findDevice(api, name);

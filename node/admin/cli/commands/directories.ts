@@ -21,6 +21,7 @@ import {
   flag,
   option,
   optionalArg,
+  optionalReason,
   optionName,
   reason,
   UsageError,
@@ -176,7 +177,10 @@ export const commands: Commands = {
   'directories sync': command({
     summary: 'Synchronise a directory now',
     args: { name },
-    options: { yes: flag('Confirm the preview; required the first time and after a halt'), reason },
+    options: {
+      yes: flag('Confirm the preview; required the first time and after a halt'),
+      reason: optionalReason,
+    },
     async run({ api, print }, { yes, ...input }) {
       const result = await api.directories.sync.mutate({ ...input, confirmed: yes });
       print(result, formatSync(result), 'synchronised');
@@ -196,7 +200,7 @@ export const commands: Commands = {
         unchecked(['hold', 'strictest']),
         'Then quarantine the message, or apply the strictest rule',
       ),
-      reason,
+      reason: optionalReason,
     },
     async run({ api, print }, { name, state, partners, reason, ...input }) {
       const current = await getSettings(api, name);

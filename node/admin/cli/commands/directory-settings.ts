@@ -2,7 +2,7 @@
 import { type DirectorySettings, directorySchema } from '#domain/users/directories.ts';
 import { invalidField } from '#node/admin/server/api/invalid-field.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
-import { flag, need, option, reason, UsageError, type Values } from '../core/command.ts';
+import { flag, need, option, optionalReason, UsageError, type Values } from '../core/command.ts';
 import { describeInvalid } from '../core/invalid-input.ts';
 import {
   caFile,
@@ -43,7 +43,7 @@ export const directoryOptions = {
   publish: option(unchecked(['yes', 'outlook', 'no']), "Write users' certificates to the directory"),
   maxRemoved: option(digits, 'Halt if more than this percentage of users would be removed'),
   maxOutage: option(digits, 'Hours that the directory may be unavailable before an alert'),
-  reason,
+  reason: optionalReason,
 };
 
 type SettingsInput = Values<typeof directoryOptions>;

@@ -128,7 +128,7 @@ export const commands: Commands = {
     summary: 'Publish the domain keys of one of your domains, and print the DNS records',
     details: 'Missing domain keys are created.',
     args: { domain },
-    options: { newSigningKey: flag('Replace the key that signs the statement'), reason },
+    options: { newSigningKey: flag('Replace the key that signs the statement'), reason: optionalReason },
     async run({ api, print }, input) {
       const publication = await api.discovery.publish.mutate(input);
       print(publication, recordLines(publication, (await api.discovery.state.query()).hasKeyServer));
@@ -165,7 +165,7 @@ export const commands: Commands = {
     summary: 'Publish a statement that tells partners to stop using your domain keys',
     details: 'The keys still decrypt. Keep the DNS records, so that partners find the withdrawal.',
     args: { domain },
-    options: { reason },
+    options: { reason: optionalReason },
     async run({ api, print }, input) {
       const publication = await api.discovery.withdraw.mutate(input);
       print(publication, recordLines(publication, (await api.discovery.state.query()).hasKeyServer));

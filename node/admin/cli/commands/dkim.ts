@@ -7,6 +7,7 @@ import {
   flag,
   option,
   optionalArg,
+  optionalReason,
   reason,
   UsageError,
 } from '../core/command.ts';
@@ -66,14 +67,14 @@ export const commands: Commands = {
     summary: 'Create new keys and print the DNS records to publish',
     details: 'The keys do not sign until they are activated.',
     args: { domain },
-    options: { reason },
+    options: { reason: optionalReason },
     async run({ api, print }, input) {
       const keys = await api.dkim.make.mutate(input);
       print(
         keys,
         zoneLines(keys),
         '',
-        `Publish these records, then: sealgate dkim activate ${input.domain} ${keys.name} --reason TEXT`,
+        `Publish these records, then: sealgate dkim activate ${input.domain} ${keys.name}`,
       );
     },
   }),
@@ -91,7 +92,10 @@ export const commands: Commands = {
   'dkim activate': command({
     summary: 'Sign with these keys, provided their records are published',
     args: keyArgs,
-    options: { skipDnsCheck: flag('Do not check the records, as with split-horizon DNS'), reason },
+    options: {
+      skipDnsCheck: flag('Do not check the records, as with split-horizon DNS'),
+      reason: optionalReason,
+    },
     async run({ api, print }, { skipDnsCheck, ...input }) {
       await api.dkim.use.mutate({ ...input, unchecked: skipDnsCheck });
       print({ done: true }, `${input.domain} signs with ${input.name}`);
@@ -101,7 +105,7 @@ export const commands: Commands = {
   'dkim deactivate': command({
     summary: 'Stop signing for a domain',
     args: { domain },
-    options: { reason },
+    options: { reason: optionalReason },
     run: mutate((api) => api.dkim.stop, 'stopped; keep the DNS records for two weeks', { done: true }),
   }),
 
@@ -122,7 +126,7 @@ export const commands: Commands = {
       listeners: option('all|none|NAME,…', 'Listeners on which mail is checked'),
       seal: option(yesNo, 'Add an ARC seal to the results'),
       sealer: option('DOMAIN|recipient', 'Mail domain that signs the seal'),
-      reason,
+      reason: optionalReason,
     },
     async run({ api, print }, { listeners, seal, sealer, reason }) {
       const { checks } = await api.dkim.state.query();

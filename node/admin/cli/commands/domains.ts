@@ -94,7 +94,7 @@ export const commands: Commands = {
   'domains renew-keys': command({
     summary: 'Create new domain keys; the old ones still decrypt',
     args: { domain },
-    options: { technology: option(technology, 'Type of key', 'smime'), reason },
+    options: { technology: option(technology, 'Type of key', 'smime'), reason: optionalReason },
     async run({ api, print }, input) {
       const ids = await api.domainKeys.renew.mutate(input);
       print(ids, ids);

@@ -8,6 +8,7 @@ import {
   flag,
   need,
   option,
+  optionalReason,
   reason,
   UsageError,
   type Values,
@@ -68,7 +69,7 @@ export const commands: Commands = {
       organization: option('NAME', 'Organisation named in the certificates; - for none'),
       registration: option('ID', 'Its registration number; required with --organization'),
       country: option('CC', 'Its country code; required with --organization'),
-      reason,
+      reason: optionalReason,
     },
     async run({ api, print }, input) {
       const { domain, organization: name, reason } = input;
@@ -99,7 +100,7 @@ export const commands: Commands = {
   'profiles remove': command({
     summary: 'Remove a profile',
     args: { domain },
-    options: { reason },
+    options: { reason: optionalReason },
     run: mutate((api) => api.issuance.removeProfile, 'done'),
   }),
 
@@ -174,13 +175,13 @@ export const commands: Commands = {
 
   'reissue pause': command({
     summary: 'Pause the reissue',
-    options: { reason },
+    options: { reason: optionalReason },
     run: mutate((api) => api.issuance.pauseReissue, 'done', {}),
   }),
 
   'reissue resume': command({
     summary: 'Resume a paused reissue',
-    options: { perMinute, reason },
+    options: { perMinute, reason: optionalReason },
     async run({ api, print }, { perMinute = null, reason }) {
       await api.issuance.resumeReissue.mutate({ perMinute, reason });
       print({ perMinute, reason }, 'done');
@@ -189,7 +190,7 @@ export const commands: Commands = {
 
   'reissue cancel': command({
     summary: 'Cancel the reissue; new certificates stay, and no more are revoked',
-    options: { reason },
+    options: { reason: optionalReason },
     run: mutate((api) => api.issuance.cancelReissue, 'done', {}),
   }),
 };

@@ -11,7 +11,6 @@ import {
   need,
   option,
   optionalReason,
-  reason,
   reasonRequired,
   UsageError,
 } from '../core/command.ts';
@@ -40,7 +39,7 @@ export const commands: Commands = {
     summary: 'Add a new encryption subkey to an OpenPGP key',
     details: 'The fingerprint does not change, and the old subkey still decrypts.',
     args: { id: arg('ID') },
-    options: { reason },
+    options: { reason: optionalReason },
     run: (context, { id, reason }) =>
       changeCertificate(context, id, (id) => context.api.certificates.renewKey.mutate({ id, reason })),
   }),
@@ -51,7 +50,7 @@ export const commands: Commands = {
     options: {
       out: option(outputFile, 'Write the CSR to this file; import the certificate with `certs import`'),
       send: flag('Send the CSR to the connected CA'),
-      reason,
+      reason: optionalReason,
     },
     either: ['out', 'send'],
     async run({ api, print }, { out, send, ...request }) {

@@ -4,7 +4,7 @@ import { nullIfFailed } from '#node/admin/client/admin-client.ts';
 import { PROTECTION_KINDS } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { readConfigText } from '#node/platform/config/written-text.ts';
 import { alertLines } from '../core/alert-lines.ts';
-import { arg, type Commands, command, flag, option, reason, UsageError } from '../core/command.ts';
+import { arg, type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
 import { formatTime, indent, printable, table } from '../core/output.ts';
 import { base64File, defined, unchecked } from '../core/values.ts';
@@ -102,7 +102,7 @@ export const commands: Commands = {
       secretFile: option('FILE', "File that contains the webhook's secret"),
       trust: option(base64File, "CA that issued the webhook's TLS certificate"),
       criticalOnly: flag('Send only critical (red) alerts'),
-      reason,
+      reason: optionalReason,
     },
     either: ['email', 'webhook', 'syslog'],
     async run({ api, print }, { name, email, webhook, syslog, secretFile, trust, criticalOnly, reason }) {
@@ -124,7 +124,7 @@ export const commands: Commands = {
   'alerts remove-channel': command({
     summary: 'Remove an alert channel',
     args: { name: arg('NAME') },
-    options: { reason },
+    options: { reason: optionalReason },
     run: mutate((api) => api.alarms.removeChannel, 'done'),
   }),
 

@@ -6,7 +6,6 @@ import {
   command,
   option,
   optionalReason,
-  reason,
   required,
   UsageError,
   type Values,
@@ -100,7 +99,7 @@ export const commands: Commands = {
       search: option(listOrNone('DOMAIN'), 'DNS search domains'),
       timeServers: option(listOrNone('HOST'), 'NTP servers'),
       seconds: option(number, 'Time until the change is rolled back (default: 300)'),
-      reason,
+      reason: optionalReason,
     },
     async run({ api, print }, input) {
       const { hostname, dns: servers, search, timeServers, seconds, reason } = input;

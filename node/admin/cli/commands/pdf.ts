@@ -137,7 +137,7 @@ export const commands: Commands = {
     summary: 'Replace the PDF policy with a YAML file',
     details: 'Omitted settings are reset to their defaults.',
     args: { policy: arg(yamlFile<Input<'pdf.setPolicy'>['policy']>()) },
-    options: { reason },
+    options: { reason: optionalReason },
     run: mutate((api) => api.pdf.setPolicy, 'done', { done: true }),
   }),
 

@@ -111,7 +111,7 @@ const queueCommand = ({ act, done, applyToOne, ...help }: QueueAction) =>
     args: { queueId: optionalArg('ID') },
     options: {
       domain: option('DOMAIN', 'Apply to all messages for this domain', ''),
-      reason: act === 'retry' || act === 'resume' ? reasonRequired('with --domain') : reason,
+      reason: act === 'remove' || act === 'giveBack' ? reason : optionalReason,
       ...(act === 'giveBack' && { text: bounceText }),
     },
     either: ['queueId', 'domain'],
@@ -126,7 +126,7 @@ const queueCommand = ({ act, done, applyToOne, ...help }: QueueAction) =>
       const result = await api.queue.applyToDomain.mutate({
         act,
         domain,
-        reason: need(input.reason, 'reason'),
+        reason: input.reason,
         text: input.text ?? '',
       });
       const { done: count = 0, ...skipped } = result.messages;
@@ -339,10 +339,10 @@ export const commands: Commands = {
     args: { holdIds: variadicArg('ID') },
     options: {
       skipRule: flag('Skip the rule that quarantined the message'),
-      reason: reasonRequired('with --skip-rule or several IDs'),
+      reason: reasonRequired('with --skip-rule'),
     },
     run(context, { holdIds, skipRule, reason }) {
-      if (skipRule || holdIds.length > 1) need(reason, 'reason');
+      if (skipRule) need(reason, 'reason');
       return actOnQuarantined(
         context,
         { act: skipRule ? 'pastRule' : 'release', holdIds, reason },

@@ -5,7 +5,16 @@ import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Input, Output } from '#node/admin/client/api.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { readConfigText } from '#node/platform/config/written-text.ts';
-import { arg, type Commands, command, dryRunOptions, flag, need, option, required } from '../core/command.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  dryRun,
+  flag,
+  option,
+  optionalReason,
+  required,
+} from '../core/command.ts';
 import { flatten, indent } from '../core/output.ts';
 import { awaitRestart, describeSettingsOutcome, formatSettingChanges } from './config-outcome.ts';
 
@@ -78,7 +87,8 @@ export const commands: Commands = {
     summary: 'Configure the gateway from the answers',
     options: {
       leaveDemo: flag('Leave demo mode, which otherwise stays on and opens no port'),
-      ...dryRunOptions,
+      dryRun,
+      reason: optionalReason,
     },
     async run({ api, print }, { leaveDemo: leaveTryOut, dryRun, reason }) {
       const plan = await api.setup.plan.query({ leaveTryOut });
@@ -87,10 +97,7 @@ export const commands: Commands = {
         print(plan, lines.length > 0 ? lines : 'nothing would change');
         return !plan.findings.some(isError);
       }
-      const outcome = await awaitRestart(
-        api,
-        await api.setup.carryOut.mutate({ leaveTryOut, reason: need(reason, 'reason') }),
-      );
+      const outcome = await awaitRestart(api, await api.setup.carryOut.mutate({ leaveTryOut, reason }));
       print(
         { ...plan, ...outcome },
         lines,

@@ -115,7 +115,7 @@ export const commands: Commands = {
   'system restart': command({
     summary: 'Restart one process gracefully',
     args: { process: arg(unchecked<Input<'system.restart'>['process']>('PROCESS')) },
-    options: { gateway, reason },
+    options: { gateway, reason: optionalReason },
     async run({ api, print }, input) {
       await api.system.restart.mutate(input);
       print({ done: true }, input.process === 'web' ? 'it restarts in a moment' : 'restarted');
@@ -178,7 +178,7 @@ export const commands: Commands = {
       passwordFile: option(passwordFile, 'File that contains the password of the key'),
       allowNameMismatch: flag("Accept a certificate that does not cover the server's name"),
       ...scope,
-      reason,
+      reason: optionalReason,
     },
     async run({ api, print }, { files, passwordFile: password = '', allowNameMismatch, ...input }) {
       const result = await api.serverCertificates.upload.mutate({
@@ -194,7 +194,7 @@ export const commands: Commands = {
   'system use-internal-ca': command({
     summary: "Use an automatically renewed certificate from the gateway's own CA",
     args: { server },
-    options: { reason },
+    options: { reason: optionalReason },
     async run({ api, print }, input) {
       const result = await api.serverCertificates.useOwnAuthority.mutate(input);
       print(result, formatInstalled(input.server, result));
@@ -216,7 +216,7 @@ export const commands: Commands = {
       account: option('ID', 'Key identifier for external account binding'),
       accountKeyFile: option('FILE', 'File that contains its key'),
       ...scope,
-      reason,
+      reason: optionalReason,
     },
     async run({ api, print }, { agreeToTerms, port, address, trust, account, accountKeyFile, ...input }) {
       await api.serverCertificates.order.mutate({
@@ -240,7 +240,7 @@ export const commands: Commands = {
   'system acme-stop': command({
     summary: 'Stop ACME renewals; the current certificate is used until it expires',
     args: { server },
-    options: { ...scope, reason },
+    options: { ...scope, reason: optionalReason },
     async run({ api, print }, input) {
       await api.serverCertificates.stopOrdering.mutate(withScope(input));
       print({ done: true }, 'ACME renewals are stopped');
@@ -251,7 +251,7 @@ export const commands: Commands = {
     summary: "Remove a shared certificate, or this gateway's override of it",
     details: 'Its ACME renewals end. A server that is left without a certificate stops using TLS.',
     args: { server },
-    options: { ...scope, reason },
+    options: { ...scope, reason: optionalReason },
     async run({ api, print }, input) {
       const { shared, ...request } = withScope(input);
       if (shared === undefined) throw new UsageError('--shared or --local is required');

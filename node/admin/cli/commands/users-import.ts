@@ -9,10 +9,9 @@ import {
   type Commands,
   command,
   flag,
-  need,
   option,
+  optionalReason,
   reason,
-  reasonRequired,
   type Values,
 } from '../core/command.ts';
 import { mutate } from '../core/handlers.ts';
@@ -38,7 +37,7 @@ const importOptions = {
   keepOthers: flag('Keep entries that the source does not contain'),
   yes,
   allowRemovals: flag('Confirm that users lose groups or attributes'),
-  reason: reasonRequired('with --yes'),
+  reason: optionalReason,
 };
 
 const connection = (input: Values<typeof ldapOptions> & { server: string }) => ({
@@ -120,16 +119,12 @@ export const importCommands: Commands = {
       const request = { ...connection(input), alsoSmime: input.outlook };
       if (!input.yes) {
         const preview = await api.directory.certificates.mutate(request);
-        print(
-          preview,
-          formatPublication(preview),
-          'Nothing has been changed. To write them, add: --yes --reason TEXT',
-        );
+        print(preview, formatPublication(preview), 'Nothing has been changed. To write them, add: --yes');
         return true;
       }
       const result = await api.directory.writeCertificates.mutate({
         ...request,
-        reason: need(input.reason, 'reason'),
+        reason: input.reason,
       });
       print(result, formatPublication(result), 'written');
       return result.refused.count === 0;
@@ -155,7 +150,7 @@ async function importList(
     ? api.directory.import.mutate({
         ...request,
         confirmed: input.allowRemovals,
-        reason: need(input.reason, 'reason'),
+        reason: input.reason,
       })
     : api.directory.preview.mutate(request));
   print(
@@ -164,7 +159,7 @@ async function importList(
     notes,
     input.yes
       ? 'imported'
-      : `Nothing has been changed. To import it, add: --yes${result.mustConfirm ? ' --allow-removals' : ''} --reason TEXT`,
+      : `Nothing has been changed. To import it, add: --yes${result.mustConfirm ? ' --allow-removals' : ''}`,
   );
   return result.problems.count === 0;
 }

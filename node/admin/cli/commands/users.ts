@@ -143,12 +143,11 @@ export const commands: Commands = {
     details: 'A user has a seat if the gateway signs or decrypts for them.',
     options: {
       limit: option(orNull(integer(1)), 'Warn when there are more'),
-      reason: reasonRequired('with --limit'),
+      reason: optionalReason,
     },
     supportsAt: true,
     async run({ api, print }, { limit, reason }) {
-      if (limit !== undefined)
-        await api.directory.limitSeats.mutate({ limit, reason: need(reason, 'reason') });
+      if (limit !== undefined) await api.directory.limitSeats.mutate({ limit, reason });
       const seats = await api.directory.seats.query();
       print(seats, `${seats.taken} of ${seats.limit ?? 'any number'}`);
       return seats.limit === null || seats.taken <= seats.limit;

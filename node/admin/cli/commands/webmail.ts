@@ -221,7 +221,7 @@ export const commands: Commands = {
     summary: 'Change the given settings',
     details: '`webmail policy` prints the keys. The value - means none.',
     args: { settings: variadicArg('KEY=VALUE') },
-    options: { reason },
+    options: { reason: optionalReason },
     async run({ api, print }, { settings, reason }) {
       const current = await api.webmail.policy.query();
       const policy = {

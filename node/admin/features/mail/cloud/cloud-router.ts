@@ -20,7 +20,7 @@ import {
 const PEM_BYTES_MAX = 100 * 1024; // A chain of a few certificates and a key.
 
 const name = line(40);
-const secretWordInput = z.strictObject({ name, use: z.enum(TOKEN_USES), reason });
+const secretWordInput = z.strictObject({ name, use: z.enum(TOKEN_USES), reason: optionalReason });
 
 export const cloudRouter = router({
   list: read({ access: 'mail-flow', scope: 'gateway', past: true, discloses: 'nothing' }).query(({ ctx }) =>
@@ -34,7 +34,7 @@ export const cloudRouter = router({
     .mutation(forwardTo((services) => services.cloud.add)),
 
   change: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ name, settings: cloudSettingsSchema, reason }))
+    .input(z.strictObject({ name, settings: cloudSettingsSchema, reason: optionalReason }))
     .mutation(forwardTo((services) => services.cloud.change)),
 
   remove: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
@@ -53,7 +53,7 @@ export const cloudRouter = router({
     .mutation(forwardTo((services) => services.cloud.setCertificate)),
 
   switchReturn: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ name, on: z.boolean(), reason }))
+    .input(z.strictObject({ name, on: z.boolean(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.cloud.switchReturn)),
 
   // Changes nothing, but is a mutation because its response is secret and must not be cached.

@@ -1,7 +1,15 @@
 /** Procedures for connection rules and receive limits. */
 import { z } from 'zod';
 import { receiveLimitsSchema } from '#domain/mail/connection-rules/receive-limits.ts';
-import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 
 const SOURCE_CHARS_MAX = 2_000_000;
 const source = z.string().max(SOURCE_CHARS_MAX);
@@ -20,7 +28,7 @@ export const connectionRulesRouter = router({
         version: z.number().int().nonnegative().optional(),
         dryRun: z.boolean().optional(),
         anyway: z.boolean().optional(),
-        reason,
+        reason: optionalReason,
       }),
     )
     .mutation(forwardTo((services) => services.connectionRules.setRules)),
@@ -38,7 +46,7 @@ export const connectionRulesRouter = router({
           dns: shape.dns.nullable(),
           sessionLog: shape.sessionLog.nullable(),
         }),
-        reason,
+        reason: optionalReason,
       }),
     )
     .mutation(({ ctx, input }) =>

@@ -37,7 +37,7 @@ export const devicesRouter = router({
     )
     .mutation(forwardTo((services) => services.devices.add)),
   change: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ name, settings: deviceSettingsSchema, reason }))
+    .input(z.strictObject({ name, settings: deviceSettingsSchema, reason: optionalReason }))
     .mutation(forwardTo((services) => services.devices.change)),
   newPassword: change({
     access: 'mail-flow',

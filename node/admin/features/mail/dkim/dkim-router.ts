@@ -1,6 +1,14 @@
 /** Procedures for DKIM keys and for authenticating incoming mail. */
 import { z } from 'zod';
-import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 
 const domain = line(253).min(3);
 const name = line(63).min(1);
@@ -11,7 +19,7 @@ export const dkimRouter = router({
   ),
 
   make: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ domain, reason }))
+    .input(z.strictObject({ domain, reason: optionalReason }))
     .mutation(forwardTo((services) => services.dkim.make)),
 
   look: read({ access: 'mail-flow', scope: 'gateway', past: false, discloses: 'nothing' })
@@ -19,11 +27,11 @@ export const dkimRouter = router({
     .mutation(({ ctx, input }) => ctx.services.dkim.look(input)),
 
   use: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ domain, name, unchecked: z.boolean().optional(), reason }))
+    .input(z.strictObject({ domain, name, unchecked: z.boolean().optional(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.dkim.use)),
 
   stop: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ domain, reason }))
+    .input(z.strictObject({ domain, reason: optionalReason }))
     .mutation(forwardTo((services) => services.dkim.stop)),
 
   revoke: change({ access: 'mail-flow', scope: 'gateway', discloses: 'nothing' })
@@ -36,7 +44,7 @@ export const dkimRouter = router({
         listeners: z.union([z.literal('all'), z.array(line(100).min(1)).max(100)]),
         seals: z.boolean(),
         sealer: domain.nullable(),
-        reason,
+        reason: optionalReason,
       }),
     )
     .mutation(forwardTo((services) => services.dkim.chooseChecks)),

@@ -46,7 +46,7 @@ const domainCommand = z.strictObject({
 
 const actOnQueued = (act: QueuedAction) =>
   change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ queueId: waitingId, reason }))
+    .input(z.strictObject({ queueId: waitingId, reason: act === 'stop' ? optionalReason : reason }))
     .mutation(async ({ ctx, input }) => {
       await ctx.services.queue.act({ act, id: input.queueId }, actorOf(ctx, input.reason));
     });

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
-import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 
 const SECRET_CHARS_MIN = 24; // Still 100 bits after a `whsec_` prefix.
 
@@ -26,13 +26,13 @@ export const alertsRouter = router({
           .nullable()
           .optional(),
         least: z.enum(['amber', 'red']).default('amber'),
-        reason,
+        reason: optionalReason,
       }),
     )
     .mutation(forwardTo((services) => services.alarms.setChannel)),
 
   removeChannel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ name, reason }))
+    .input(z.strictObject({ name, reason: optionalReason }))
     .mutation(forwardTo((services) => services.alarms.removeChannel)),
 
   // Records nothing, but is a mutation because it sends a notification.

@@ -80,7 +80,7 @@ export const pdfRouter = router({
   }).query(({ ctx }) => ctx.services.pdf.policy()),
 
   setPolicy: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ policy: pdfPolicySchema, reason }))
+    .input(z.strictObject({ policy: pdfPolicySchema, reason: optionalReason }))
     .mutation(forwardTo((services) => services.pdf.setPolicy)),
 
   templates: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(

@@ -51,7 +51,7 @@ export const webmailRouter = router({
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.webmail.policy()),
   setPolicy: change({ access: 'rules', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ policy: webmailPolicySchema, reason }))
+    .input(z.strictObject({ policy: webmailPolicySchema, reason: optionalReason }))
     .mutation(forwardTo((services) => services.webmail.setPolicy)),
 
   accounts: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })

@@ -2,7 +2,16 @@
 
 import { z } from 'zod';
 import { base64Input, MB } from '#node/admin/server/api/file-input.ts';
-import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 
 const KEY_PASSWORD_CHARS_MIN = 12; // It protects the root key for many years.
 
@@ -73,17 +82,17 @@ export const authoritiesRouter = router({
     .mutation(forwardTo((services) => services.authorities.decide)),
 
   requestForPerson: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ address: line(320).min(3), reason }))
+    .input(z.strictObject({ address: line(320).min(3), reason: optionalReason }))
     .mutation(forwardTo((services) => services.authorities.requestForPerson)),
 
   requests: readAuthorities.query(({ ctx }) => ctx.services.authorities.requests()),
 
   requestAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ reason }))
+    .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.services.authorities.requestAuthority(actorOf(ctx, input.reason))),
 
   dropRequest: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), reason }))
+    .input(z.strictObject({ authorityId: z.string().regex(/^[a-z0-9-]{1,80}$/), reason: optionalReason }))
     .mutation(forwardTo((services) => services.authorities.dropRequest)),
 
   installAuthority: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })

@@ -6,7 +6,16 @@ import {
   VALIDITY_DAYS_MAX,
   VALIDITY_DAYS_MIN,
 } from '#domain/pki/certificates/certificate-profile.ts';
-import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import { readAuthorities } from './authorities-router.ts';
 
 const domain = line(253).min(1);
@@ -48,11 +57,11 @@ export const issuanceRouter = router({
   profiles: readAuthorities.query(({ ctx }) => ctx.services.issuance.profiles()),
 
   setProfile: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ domain, profile, reason }))
+    .input(z.strictObject({ domain, profile, reason: optionalReason }))
     .mutation(forwardTo((services) => services.issuance.setProfile)),
 
   removeProfile: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ domain, reason }))
+    .input(z.strictObject({ domain, reason: optionalReason }))
     .mutation(forwardTo((services) => services.issuance.removeProfile)),
 
   reissue: readAuthorities.query(({ ctx }) => ctx.services.issuance.reissue()),
@@ -73,14 +82,14 @@ export const issuanceRouter = router({
     ),
 
   pauseReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ reason }))
+    .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.services.issuance.pauseReissue(actorOf(ctx, input.reason))),
 
   resumeReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ perMinute, reason }))
+    .input(z.strictObject({ perMinute, reason: optionalReason }))
     .mutation(forwardTo((services) => services.issuance.resumeReissue)),
 
   cancelReissue: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ reason }))
+    .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.services.issuance.cancelReissue(actorOf(ctx, input.reason))),
 });

@@ -3,7 +3,15 @@
 import { z } from 'zod';
 import { ISSUER_PROTOCOLS } from '#domain/pki/certificates/external-issuers.ts';
 import { textFileInput } from '#node/admin/server/api/file-input.ts';
-import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import { readAuthorities } from './authorities-router.ts';
 import { scope } from './issuance-router.ts';
 
@@ -68,6 +76,6 @@ export const issuersRouter = router({
     .mutation(forwardTo((services) => services.issuers.remove)),
 
   request: change({ access: 'authorities', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ address: line(320).min(3), reason }))
+    .input(z.strictObject({ address: line(320).min(3), reason: optionalReason }))
     .mutation(forwardTo((services) => services.issuers.request)),
 });

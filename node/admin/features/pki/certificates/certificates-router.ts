@@ -194,7 +194,7 @@ export const certificatesRouter = router({
     ),
 
   renewKey: change({ access: 'certificates', scope: 'organisation', discloses: 'nothing' })
-    .input(z.strictObject({ id, reason }))
+    .input(z.strictObject({ id, reason: optionalReason }))
     .mutation(forwardTo((services) => services.certificates.renewKey)),
 
   /** A mutation, because the export is recorded. */
@@ -219,7 +219,7 @@ export const certificatesRouter = router({
         ]),
         signForm: z.enum(['clear', 'opaque', 'rules']).optional(),
         headers: z.enum(['hidden', 'rules']).optional(),
-        reason,
+        reason: optionalReason,
       }),
     )
     .mutation(forwardTo((services) => services.certificates.chooseProfile)),
@@ -233,7 +233,13 @@ export const certificatesRouter = router({
     .mutation(forwardTo((services) => services.certificates.unassign)),
 
   chooseTagMark: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ domain: line(255).min(3), mark: z.enum(SUBADDRESS_SEPARATORS), reason }))
+    .input(
+      z.strictObject({
+        domain: line(255).min(3),
+        mark: z.enum(SUBADDRESS_SEPARATORS),
+        reason: optionalReason,
+      }),
+    )
     .mutation(forwardTo((services) => services.certificates.chooseTagMark)),
 
   firstUse: read({ access: 'certificates', scope: 'gateway', past: true, discloses: 'nothing' }).query(

@@ -23,11 +23,11 @@ export const discoveryRouter = router({
     .mutation(forwardTo((services) => services.discovery.configure)),
 
   publish: change(ACCESS)
-    .input(z.strictObject({ domain, newSigningKey: z.boolean().default(false), reason }))
+    .input(z.strictObject({ domain, newSigningKey: z.boolean().default(false), reason: optionalReason }))
     .mutation(forwardTo((services) => services.discovery.publish)),
 
   withdraw: change(ACCESS)
-    .input(z.strictObject({ domain, reason }))
+    .input(z.strictObject({ domain, reason: optionalReason }))
     .mutation(forwardTo((services) => services.discovery.withdraw)),
 
   /** Changes nothing, but is a mutation because it queries other servers. */

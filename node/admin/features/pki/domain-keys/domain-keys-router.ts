@@ -1,6 +1,14 @@
 /** Procedures for domain keys. */
 import { z } from 'zod';
-import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 
 const domain = line(253).min(3);
 
@@ -10,7 +18,7 @@ export const domainKeysRouter = router({
   ),
 
   renew: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ domain, technology: z.enum(['smime', 'openpgp']), reason }))
+    .input(z.strictObject({ domain, technology: z.enum(['smime', 'openpgp']), reason: optionalReason }))
     .mutation(forwardTo((services) => services.domainKeys.renew)),
 
   retire: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })

@@ -2,7 +2,16 @@
 import { z } from 'zod';
 import { BACKUP_INTERVALS_HOURS } from '#domain/admin/backup/backup-plan.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
-import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
 
 const KEYS_MAX = 5; // One per safe.
@@ -49,7 +58,7 @@ export const backupRouter = router({
     .mutation(forwardTo((services) => services.backups.set)),
 
   start: change({ access: 'backup', scope: 'gateway', discloses: { recordedAs: 'BackupBegun' } })
-    .input(z.strictObject({ reason }))
+    .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.services.backups.start(actorOf(ctx, input.reason))),
 
   supportBundle: read({ access: 'backup', scope: 'gateway', past: false, discloses: dataExport() }).query(

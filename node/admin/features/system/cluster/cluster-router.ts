@@ -30,7 +30,7 @@ export const clusterRouter = router({
     .input(z.strictObject({ role: role.default('auto'), reason: optionalReason }))
     .mutation(forwardTo((services) => services.cluster.token)),
   drain: changeCluster
-    .input(z.strictObject({ member, on: z.boolean().default(true), reason }))
+    .input(z.strictObject({ member, on: z.boolean().default(true), reason: optionalReason }))
     .mutation(forwardTo((services) => services.cluster.drain)),
   draining: readCluster
     .input(z.strictObject({ member }))
@@ -74,7 +74,7 @@ export const clusterRouter = router({
     .input(z.strictObject({ member: member.optional() }))
     .query(({ ctx, input }) => ctx.services.cluster.switchoverPlan(input)),
   switchover: changeCluster
-    .input(z.strictObject({ member: member.optional(), reason }))
+    .input(z.strictObject({ member: member.optional(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.cluster.switchover)),
   recover: change({
     access: 'cluster',

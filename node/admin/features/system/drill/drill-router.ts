@@ -6,7 +6,7 @@ import {
   readCluster,
   readClusterStatus,
 } from '#node/admin/features/system/cluster/cluster-procedures.ts';
-import { forwardTo, reason, router } from '#node/admin/server/api/trpc.ts';
+import { forwardTo, optionalReason, router } from '#node/admin/server/api/trpc.ts';
 
 /** Services that are not meant to be reached through the service address. */
 const skip = z.array(z.enum(DRILL_SERVICES)).max(DRILL_SERVICES.length).default([]);
@@ -15,6 +15,6 @@ export const drillRouter = router({
   status: readClusterStatus.query(({ ctx }) => ctx.services.drill.status()),
   plan: readCluster.input(z.strictObject({ skip })).query(({ ctx, input }) => ctx.services.drill.plan(input)),
   start: changeCluster
-    .input(z.strictObject({ skip, reason }))
+    .input(z.strictObject({ skip, reason: optionalReason }))
     .mutation(forwardTo((services) => services.drill.start)),
 });

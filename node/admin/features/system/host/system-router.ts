@@ -17,7 +17,7 @@ export const systemRouter = router({
     ),
 
   restart: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
-    .input(restartRequest.extend({ gateway, reason }))
+    .input(restartRequest.extend({ gateway, reason: optionalReason }))
     .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
       ctx.services.system.act(where, { act: 'restart', ...request }, actorOf(ctx, why)),
     ),

@@ -1,6 +1,6 @@
 /** Procedures for this host's network: view it, try a change, and keep or revert it. */
 import { z } from 'zod';
-import { change, forwardTo, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import { change, forwardTo, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 import { networkChange, TRIAL_SECONDS_MAX } from '#node/host/network/network-change.ts';
 
 const TRIAL_SECONDS = 300; // Time to open the admin UI at its new address and sign in with 2FA.
@@ -22,7 +22,7 @@ export const networkRouter = router({
       z.strictObject({
         change: networkChange,
         seconds: z.number().int().min(1).max(TRIAL_SECONDS_MAX).default(TRIAL_SECONDS),
-        reason,
+        reason: optionalReason,
       }),
     )
     .mutation(forwardTo((services) => services.network.try)),

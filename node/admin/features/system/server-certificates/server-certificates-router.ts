@@ -2,7 +2,15 @@
 
 import { z } from 'zod';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
-import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { SERVERS } from './server-certificates-types.ts';
 
@@ -32,13 +40,13 @@ export const serverCertificatesRouter = router({
         files: z.array(file).min(1).max(FILES_MAX),
         password: z.string().max(500).default(''),
         otherName: z.boolean().default(false),
-        reason,
+        reason: optionalReason,
       }),
     )
     .mutation(forwardTo((services) => services.serverCertificates.upload)),
 
   useOwnAuthority: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ server, reason }))
+    .input(z.strictObject({ server, reason: optionalReason }))
     .mutation(forwardTo((services) => services.serverCertificates.useOwnAuthority)),
 
   order: change({ access: 'system', scope: 'gateway', discloses: 'nothing', dangerous: true })
@@ -57,7 +65,7 @@ export const serverCertificatesRouter = router({
           .nullable()
           .default(null),
         agreesToTerms: z.literal(true, 'the CA requires you to accept its terms of service'),
-        reason,
+        reason: optionalReason,
       }),
     )
     .mutation(({ ctx, input: { reason: why, agreesToTerms: _, ...request } }) =>
@@ -65,7 +73,7 @@ export const serverCertificatesRouter = router({
     ),
 
   stopOrdering: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ server, shared, reason }))
+    .input(z.strictObject({ server, shared, reason: optionalReason }))
     .mutation(forwardTo((services) => services.serverCertificates.stopOrdering)),
 
   remove: change({
@@ -74,6 +82,6 @@ export const serverCertificatesRouter = router({
     discloses: 'nothing',
     dangerous: true, // A server without any certificate does not use TLS.
   })
-    .input(z.strictObject({ server, shared: z.boolean(), reason }))
+    .input(z.strictObject({ server, shared: z.boolean(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.serverCertificates.remove)),
 });

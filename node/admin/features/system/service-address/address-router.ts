@@ -1,6 +1,14 @@
 /** Procedures for the service address. */
 import { z } from 'zod';
-import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 
 /** An omitted value stays as it is, and null restores the default. The settings' schema validates the values. */
 const request = z.strictObject({
@@ -30,9 +38,9 @@ export const serviceAddressRouter = router({
   keepalived: reading.query(({ ctx }) => ctx.services.serviceAddress.keepalived()),
   check: reading.input(request).mutation(({ ctx, input }) => ctx.services.serviceAddress.check(input)),
   set: changing
-    .input(request.extend({ reason }))
+    .input(request.extend({ reason: optionalReason }))
     .mutation(forwardTo((services) => services.serviceAddress.set)),
   remove: changing
-    .input(z.strictObject({ reason }))
+    .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.services.serviceAddress.remove(actorOf(ctx, input.reason))),
 });

@@ -3,7 +3,15 @@
  * its own change procedure.
  */
 import { z } from 'zod';
-import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import type { ManagingRole } from './settings-types.ts';
 
 const VALUE_CHARS_MAX = 100_000; // A thousand routes; the old and new values fit in one event.
@@ -32,7 +40,7 @@ const entries = z
 
 const changeBy = (role: ManagingRole) =>
   change({ access: role, scope: 'gateway', discloses: 'nothing', dangerous: true })
-    .input(z.strictObject({ entries, version: line(64).optional(), reason }))
+    .input(z.strictObject({ entries, version: line(64).optional(), reason: optionalReason }))
     .mutation(({ ctx, input: { reason: why, ...request } }) =>
       ctx.services.settings.change({ role, ...request }, actorOf(ctx, why)),
     );
@@ -57,7 +65,7 @@ export const settingsRouter = router({
     .query(({ ctx, input }) => ctx.services.settings.sharePlan(input)),
   // It covers the entries of both roles.
   share: change({ access: 'administrator', scope: 'gateway', discloses: 'nothing', dangerous: true })
-    .input(z.strictObject({ differing, reason }))
+    .input(z.strictObject({ differing, reason: optionalReason }))
     .mutation(forwardTo((services) => services.settings.share)),
   changeNetwork: changeBy('network'),
   changeSystem: changeBy('system'),

@@ -4,7 +4,15 @@
  */
 import { z } from 'zod';
 import { answersSchema } from '#domain/admin/setup/first-run.ts';
-import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 
 const address = line(320).regex(/^[\x21-\x7e]+$/, 'an email address without spaces or accents');
 const leaveTryOut = z.boolean().default(false);
@@ -26,7 +34,7 @@ export const setupRouter = router({
     .input(z.strictObject({ leaveTryOut }))
     .query(({ ctx, input }) => ctx.services.setup.plan(input)),
   carryOut: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing', dangerous: true })
-    .input(z.strictObject({ leaveTryOut, reason }))
+    .input(z.strictObject({ leaveTryOut, reason: optionalReason }))
     .mutation(forwardTo((services) => services.setup.apply)),
   sendTestMail: change({ access: 'system', roles: [], scope: 'gateway', discloses: 'nothing' })
     .input(z.strictObject({ sender: address, recipient: address }))

@@ -5,7 +5,7 @@ import {
   readCluster,
   readClusterStatus,
 } from '#node/admin/features/system/cluster/cluster-procedures.ts';
-import { actorOf, change, forwardTo, reason, router } from '#node/admin/server/api/trpc.ts';
+import { actorOf, change, forwardTo, optionalReason, router } from '#node/admin/server/api/trpc.ts';
 
 /** deb-version(7), without an epoch. */
 const version = z.string().regex(/^\d[A-Za-z0-9.+~-]{0,63}$/, 'a version such as 1.2.0');
@@ -24,12 +24,12 @@ export const upgradeRouter = router({
     discloses: 'nothing',
     dangerous: true, // An upgrade cannot be undone.
   })
-    .input(z.strictObject({ version, withoutDrain, minutes, reason }))
+    .input(z.strictObject({ version, withoutDrain, minutes, reason: optionalReason }))
     .mutation(forwardTo((services) => services.upgrade.begin)),
   goOn: changeCluster
-    .input(z.strictObject({ withoutDrain, reason }))
+    .input(z.strictObject({ withoutDrain, reason: optionalReason }))
     .mutation(forwardTo((services) => services.upgrade.goOn)),
   cancel: changeCluster
-    .input(z.strictObject({ reason }))
+    .input(z.strictObject({ reason: optionalReason }))
     .mutation(({ ctx, input }) => ctx.services.upgrade.cancel(actorOf(ctx, input.reason))),
 });

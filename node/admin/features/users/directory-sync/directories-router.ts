@@ -1,7 +1,15 @@
 /** Procedures for directories that the gateway synchronises automatically. */
 import { z } from 'zod';
 import { directorySchema } from '#domain/users/directories.ts';
-import { change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 
 const name = line(60).min(1);
 
@@ -11,7 +19,7 @@ export const directoriesRouter = router({
   ),
 
   set: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ settings: directorySchema, reason }))
+    .input(z.strictObject({ settings: directorySchema, reason: optionalReason }))
     .mutation(forwardTo((services) => services.directories.set)),
 
   remove: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
@@ -29,6 +37,6 @@ export const directoriesRouter = router({
     .mutation(({ ctx, input }) => ctx.services.directories.preview(input)),
 
   sync: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ name, confirmed: z.boolean().default(false), reason }))
+    .input(z.strictObject({ name, confirmed: z.boolean().default(false), reason: optionalReason }))
     .mutation(forwardTo((services) => services.directories.sync)),
 });

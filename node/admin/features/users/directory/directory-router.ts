@@ -4,7 +4,16 @@ import { gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { followedServersSchema } from '#domain/users/directories.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
-import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
+import {
+  actorOf,
+  change,
+  forwardTo,
+  line,
+  optionalReason,
+  read,
+  reason,
+  router,
+} from '#node/admin/server/api/trpc.ts';
 import { ENCODINGS } from './read-list.ts';
 
 const VALUES_MAX = 500; // Suggested while typing.
@@ -98,7 +107,7 @@ export const directoryRouter = router({
     .mutation(({ ctx, input }) => ctx.services.directory.preview(requestOf(input))),
 
   import: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
-    .input(file.extend({ confirmed: z.boolean().default(false), reason }))
+    .input(file.extend({ confirmed: z.boolean().default(false), reason: optionalReason }))
     .mutation(({ ctx, input: { reason: why, confirmed, ...given } }) =>
       ctx.services.directory.import({ ...requestOf(given), confirmed }, actorOf(ctx, why)),
     ),
@@ -117,7 +126,7 @@ export const directoryRouter = router({
     scope: 'gateway',
     discloses: { recordedAs: 'DirectoryCertificatesWritten' },
   })
-    .input(certificatesOf.extend({ reason }))
+    .input(certificatesOf.extend({ reason: optionalReason }))
     .mutation(forwardTo((services) => services.directory.writeCertificates)),
 
   seats: read({
@@ -129,6 +138,6 @@ export const directoryRouter = router({
   }).query(({ ctx }) => ctx.services.directory.seats()),
 
   limitSeats: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ limit: z.number().int().min(1).nullable(), reason }))
+    .input(z.strictObject({ limit: z.number().int().min(1).nullable(), reason: optionalReason }))
     .mutation(forwardTo((services) => services.directory.limitSeats)),
 });

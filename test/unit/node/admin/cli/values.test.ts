@@ -11,7 +11,7 @@ for (const [command, message] of [
   ['policy explain --sender a@example.org --at 2027-02-29T06:00Z', /^--at must look like/],
   [`${DELEGATE} 2027-02-30`, /^--until: there is no such time$/],
   [`${DELEGATE} 2027-02-30T06:00Z`, /^--until: there is no such time$/],
-  ['trace --state deferred', /^--state must be one of processing, quarantined, bounced, sending/],
+  ['trace --state lost', /^--state must be one of processing, quarantined, on-hold, bounced/],
 ] as const) {
   it(command, async () => {
     const run = runWith(() => assert.fail('the gateway was called'), ...command.split(' '));
