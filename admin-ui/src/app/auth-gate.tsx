@@ -7,7 +7,6 @@ import { useTranslation } from 'react-i18next';
 import { setConfirmationPrompt } from '../api/client.ts';
 import { VIEWED_AT } from '../api/past.ts';
 import { invalidate, SESSION_KEY } from '../api/query-client.ts';
-import { PasswordForm } from '../auth/password-form.tsx';
 import { CALLBACK_QUERY } from '../auth/provider-redirect.ts';
 import { SignInPage } from '../auth/sign-in-page.tsx';
 import { SessionContext, useSessionQuery } from '../auth/use-session.ts';
@@ -16,6 +15,9 @@ import { ErrorNotice } from '../components/notice.tsx';
 import { Shell } from './shell.tsx';
 
 const PastPages = lazy(() => import('./past-pages.tsx'));
+const PasswordForm = lazy(async () => ({
+  default: (await import('../auth/password-form.tsx')).PasswordForm,
+}));
 const ProviderReturnPage = lazy(() => import('../auth/provider-return-page.tsx'));
 const TwoFactorSetupPage = lazy(() => import('../auth/two-factor-settings.tsx'));
 
@@ -105,7 +107,9 @@ function NewPasswordPage() {
     <Center mih="100vh" p="md" component="main">
       <Stack w="100%" maw={420}>
         <PageHeader title={t('newPassword.title')} lead={t('newPassword.lead')} />
-        <PasswordForm onChanged={() => void invalidate(SESSION_KEY)} />
+        <Suspense>
+          <PasswordForm onChanged={() => void invalidate(SESSION_KEY)} />
+        </Suspense>
       </Stack>
     </Center>
   );

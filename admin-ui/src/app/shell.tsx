@@ -1,6 +1,6 @@
 /** The frame around every page: navigation, preferences and the signed-in operator. */
 
-import { AppShell, Box, Burger, FocusTrap, Group, Stack } from '@mantine/core';
+import { Box, Burger, FocusTrap, Group, Stack } from '@mantine/core';
 import { useMediaQuery, useWindowEvent } from '@mantine/hooks';
 import { IconHelpCircle, IconHistory, IconLogout } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';
@@ -29,30 +29,23 @@ export function Shell({ children }: { children: ReactNode }) {
   const session = useSession();
   const signOut = useSignOut();
   return (
-    <AppShell
-      layout="alt"
-      header={{ height: { base: 56, sm: 0 } }}
-      navbar={{ width: 248, breakpoint: 'sm', collapsed: { mobile: !opened } }}
-      padding="md"
-    >
+    <div className="sg-frame">
       <a className="sg-skip" href="#main">
         {t('skip')}
       </a>
-      <AppShell.Header hiddenFrom="sm" px="md">
-        <Group h="100%" justify="space-between">
-          <Logo />
-          <Burger
-            ref={burger}
-            opened={opened}
-            onClick={open}
-            aria-label={t('menu')}
-            aria-expanded={opened}
-            size="sm"
-          />
-        </Group>
-      </AppShell.Header>
+      <header>
+        <Logo />
+        <Burger
+          ref={burger}
+          opened={opened}
+          onClick={open}
+          aria-label={t('menu')}
+          aria-expanded={opened}
+          size="sm"
+        />
+      </header>
       <FocusTrap active={opened}>
-        <AppShell.Navbar p="xs" aria-label={t('menu')} inert={isHidden} style={{ overflowY: 'auto' }}>
+        <nav aria-label={t('menu')} inert={isHidden}>
           <Group justify="space-between" pb={4} px={6}>
             <Logo />
             <Burger opened={opened} onClick={close} aria-label={t('close')} size="sm" hiddenFrom="sm" />
@@ -93,16 +86,16 @@ export function Shell({ children }: { children: ReactNode }) {
             </Group>
             <Caption truncate>{t('timeZone', { zone: timeZone() })}</Caption>
           </Stack>
-        </AppShell.Navbar>
+        </nav>
       </FocusTrap>
-      <AppShell.Main id="main" tabIndex={-1}>
+      <main id="main" tabIndex={-1}>
         <Stack gap="md">
           <HeaderParts value={HEADER_PARTS}>
             <RequirePermission>{children}</RequirePermission>
           </HeaderParts>
         </Stack>
-      </AppShell.Main>
-    </AppShell>
+      </main>
+    </div>
   );
 }
 

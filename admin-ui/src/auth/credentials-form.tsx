@@ -1,14 +1,13 @@
 /** The form for sign-in and re-authentication: a password followed by a code or passkey, or a passkey alone. */
 import { Button, PasswordInput, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
-import { useState } from 'react';
+import { type ChangeEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { SecondaryButton } from '../components/buttons.tsx';
 import { StackForm } from '../components/forms.tsx';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { BodyText } from '../components/text.tsx';
-import { useForm } from '../components/use-form.ts';
 import { signWithPasskey, supportsPasskeys } from './passkeys.ts';
 
 type SignInResult = Awaited<ReturnType<typeof api.session.signIn.mutate | typeof api.session.confirm.mutate>>;
@@ -22,8 +21,13 @@ interface CredentialsFormProps {
 }
 
 function useCredentials({ signsIn, onAuthenticated }: CredentialsFormProps) {
-  const form = useForm({ name: '', password: '', code: '' });
-  const typed = form.values;
+  // Not `useForm`, whose library would add 5 KB to the first download.
+  const [typed, setTyped] = useState({ name: '', password: '', code: '' });
+  const field = (name: keyof typeof typed) => ({
+    value: typed[name],
+    onChange: ({ target: { value } }: ChangeEvent<HTMLInputElement>) =>
+      setTyped((old) => ({ ...old, [name]: value })),
+  });
   const [step, setStep] = useState<SecondStep | null>(null);
   const send = useMutation({
     async mutationFn(method: 'typed' | 'passkey'): Promise<SignInResult> {
@@ -40,20 +44,25 @@ function useCredentials({ signsIn, onAuthenticated }: CredentialsFormProps) {
       if (result.kind === 'second-step') setStep(result);
       else if (result.kind === 'wrong') setStep(null);
       const staysOnSecondStep = result.kind === 'second-step' || (step !== null && result.kind !== 'wrong');
-      form.setValues({ code: '', password: staysOnSecondStep ? typed.password : '' });
+      setTyped((old) => ({ ...old, code: '', password: staysOnSecondStep ? old.password : '' }));
       if (result.kind === 'signed-in' || result.kind === 'confirmed') await onAuthenticated();
     },
   });
-  return { step, send, form, back: () => setStep(null) };
+  return { step, send, field, back: () => setStep(null) };
 }
 
 export function CredentialsForm(props: CredentialsFormProps) {
   const { t } = useTranslation();
   const { signsIn, offersPasskey } = props;
-  const { step, send, form, back } = useCredentials(props);
+  const { step, send, field, back } = useCredentials(props);
   const isSubmittingWith = (method: string): boolean => send.isPending && send.variables === method;
   return (
-    <StackForm onSubmit={form.onSubmit(() => send.mutate('typed'))}>
+    <StackForm
+      onSubmit={(event) => {
+        event.preventDefault();
+        send.mutate('typed');
+      }}
+    >
       {step === null && signsIn && (
         <TextInput
           label={t('signIn.name')}
@@ -61,7 +70,7 @@ export function CredentialsForm(props: CredentialsFormProps) {
           autoCapitalize="none"
           autoFocus
           required
-          {...form.field('name')}
+          {...field('name')}
         />
       )}
       {step === null ? (
@@ -70,7 +79,7 @@ export function CredentialsForm(props: CredentialsFormProps) {
           autoComplete="current-password"
           data-autofocus
           required
-          {...form.field('password')}
+          {...field('password')}
         />
       ) : (
         <>
@@ -81,7 +90,7 @@ export function CredentialsForm(props: CredentialsFormProps) {
             autoCapitalize="none"
             autoFocus
             required
-            {...form.field('code')}
+            {...field('code')}
           />
         </>
       )}
