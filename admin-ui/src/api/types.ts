@@ -25,6 +25,7 @@ export type ClusterToken = Awaited<ReturnType<typeof api.cluster.token.mutate>>;
 export type ClusterDeparture = NonNullable<ClusterStatus['departure']>;
 export type MessagePage = Output<typeof api.mails.list>;
 export type MessageRow = MessagePage['rows'][number];
+export type RejectionRow = NonNullable<MessagePage['rejections']>[number];
 export type MessageTrace = NonNullable<Output<typeof api.mails.get>['mail']>;
 export type Decision = NonNullable<MessageTrace['decision']>;
 export type RecipientTrace = Decision['recipients'][number];

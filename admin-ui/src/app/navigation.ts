@@ -18,6 +18,7 @@ import {
   IconMail,
   IconMailbox,
   IconMailPause,
+  IconMailX,
   IconRoute,
   IconServer2,
   IconSettings,
@@ -86,8 +87,9 @@ const UNLISTED = { isUnlisted: true };
 export const MENU: readonly MenuItem[] = [
   single('mail', IconHeartbeat, 'overview', '/', 'status.overview', 'operations/monitoring#overview-page'),
   single('mail', IconMail, 'messages', '/mails', 'mails.list', 'guides/operating#message-tracking'),
-  single('mail', IconMailPause, 'quarantine', '/mails/held', 'queue.heldEverywhere', 'guides/operating#queue-and-quarantine', { counter: 'quarantined' }),
-  single('mail', IconClock, 'queue', '/mail-flow/queue', 'queue.queuedEverywhere', 'guides/operating#queue-and-quarantine', { counter: 'queued' }),
+  single('mail', IconMailPause, 'quarantine', '/mails', 'queue.heldEverywhere', 'guides/operating#queue-and-quarantine', { search: { view: 'quarantine' }, counter: 'quarantined' }),
+  single('mail', IconClock, 'queue', '/mails', 'queue.queuedEverywhere', 'guides/operating#queue-and-quarantine', { search: { view: 'queue' }, counter: 'queued' }),
+  single('mail', IconMailX, 'rejected', '/mails', 'mails.list', 'guides/operating#message-tracking', { search: { view: 'rejected' } }),
   single('mail', IconChartBar, 'reports', '/reports', 'reports.monthly', 'operations/monitoring#monthly-report', { needsInPast: ['reports.recipients'] }),
   single('mail', IconInbox, 'mailbox', '/mailbox', 'mailbox.list', 'install/first-run', { isDemoOnly: true }),
 

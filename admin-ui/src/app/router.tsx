@@ -7,6 +7,7 @@ import {
   createRouter,
   lazyRouteComponent as lazy,
   type RouteComponent,
+  redirect,
 } from '@tanstack/react-router';
 import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -28,13 +29,6 @@ const textParams =
   <Name extends string>(...names: Name[]) =>
   (search: Record<string, unknown>) =>
     Object.fromEntries(names.map((name) => [name, text(search[name]) || undefined])) as Search<Name>;
-
-const FILTERS = ['from', 'to', 'rule', 'server', 'left', 'since', 'until'] as const;
-type MessageFilters = Partial<Record<(typeof FILTERS)[number], string>>;
-
-/** The message filters that are set. */
-const messageFilters = (search: Record<string, unknown>): MessageFilters =>
-  Object.fromEntries(FILTERS.flatMap((name) => (text(search[name]) ? [[name, text(search[name])]] : [])));
 
 /** Like `textParams`, but also accepts numbers, which is how the router parses digits. */
 const scalarParams =
@@ -65,11 +59,10 @@ const overview = createRoute({ getParentRoute: () => root, path: '/', component:
 const mails = createRoute({
   getParentRoute: () => root,
   path: '/mails',
-  validateSearch: (search: Record<string, unknown>) => ({
-    ...textParams('search', 'state')(search),
-    ...scalarParams('order')(search),
-    ...messageFilters(search),
-  }),
+  validateSearch: scalarParams(
+    ...(['view', 'group', 'order', 'open', 'search', 'from', 'to', 'address', 'direction', 'left'] as const),
+    ...(['status', 'state', 'rule', 'server', 'since', 'until', 'domain', 'kind', 'age'] as const),
+  ),
   component: lazy(() => import('../pages/messages/messages-page.tsx'), 'MessagesPage'),
 });
 const certificates = createRoute({
@@ -145,7 +138,12 @@ const queue = createRoute({
   getParentRoute: () => root,
   path: '/mail-flow/queue',
   validateSearch: scalarParams('search', 'state'),
-  component: lazy(() => import('../pages/mail-flow/queue/queue-page.tsx'), 'QueuePage'),
+  beforeLoad: ({ search }) => redirect({ to: '/mails', search: { ...search, view: 'queue' }, replace: true }),
+});
+const quarantine = createRoute({
+  getParentRoute: () => root,
+  path: '/mails/held',
+  beforeLoad: () => redirect({ to: '/mails', search: { view: 'quarantine' }, replace: true }),
 });
 
 /** A path that only leads to the pages below it. */
@@ -163,7 +161,7 @@ export const router = createRouter({
   routeTree: root.addChildren([
     overview,
     mails,
-    page('/mails/held', () => import('../pages/messages/quarantine-page.tsx'), 'QuarantinePage'),
+    quarantine,
     page('/mails/$spoolId', () => import('../pages/messages/message-page.tsx'), 'MessagePage'),
     certificates,
     page(

@@ -20,11 +20,10 @@ describe('the connection rules page', () => {
   });
   after(() => stage?.dispose());
 
-  it('describes the rules, and shows the limits with their source and the rejected connections', async () => {
+  it('describes the rules, and shows the limits with their source', async () => {
     await page.goto(`${web.url}/mail-flow/door`);
     await page.getByText('Allowed senders: scanner@example.org').waitFor();
     await page.getByText('Recipients per message: 200').waitFor();
-    await page.getByText('rule “Blocked network”').waitFor();
   });
 
   it('shows the replies that a client would get', async () => {

@@ -131,8 +131,8 @@ describe('the first minute', () => {
     await page.getByRole('link', { name: 'Message tracking', exact: true }).click();
     await page.getByText('bob@partner.example').first().waitFor();
     await shot('try-out-mails');
-    await page.locator('a[href^="/mails/"]').filter({ hasText: 'bob@partner.example' }).last().click();
-    await page.getByText('S/MIME').first().waitFor();
+    await page.getByRole('cell', { name: 'bob@partner.example' }).last().click();
+    await page.getByRole('dialog').getByText('S/MIME').first().waitFor();
     await shot('try-out-mail');
   });
 

@@ -1,5 +1,5 @@
 /**
- * The quarantine page in a browser: search, inspection and bulk actions, including by keyboard alone.
+ * The quarantine view in a browser: search, inspection and bulk actions, including by keyboard alone.
  *
  * @story
  */
@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { until } from '../../support/gateway/until.ts';
-import { HELD_ID, journals, MAIL_ID, WAITING_ID } from '../../support/node/admin/server/trace-fixture.ts';
+import { HELD_ID, journals, MAIL_ID } from '../../support/node/admin/server/trace-fixture.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const WAIT_MS = 20_000;
@@ -28,7 +28,7 @@ const held = (spoolId: string, hours: number, over: Partial<HeldRow>): HeldRow =
   ...over,
 });
 
-describe('the quarantine page', () => {
+describe('the quarantine view', () => {
   let stage: PageStage;
   before(async () => {
     stage = await pageStage();
@@ -45,11 +45,19 @@ describe('the quarantine page', () => {
   });
   after(() => stage?.dispose());
 
+  async function sortBy(name: string, direction: string): Promise<void> {
+    await stage.page.getByRole('button', { name, exact: true }).click();
+    await stage.page.locator(`th[aria-sort=${direction}]`, { hasText: name }).waitFor();
+  }
+
   it("shows the rule that quarantined a message, the message's structure, and the search filters", async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/held`);
     await page.getByText('Quarantined by rule “Boss reads it”').waitFor();
+    assert.match(page.url(), /\/mails\?view=quarantine$/);
+    await page.getByText('Quarantine (2)').waitFor();
     await stage.check('held');
+    await stage.readableInDark('held');
     await page.goto(`${web.url}/mails/${HELD_ID}`);
     await page.getByRole('button', { name: 'Show structure' }).click();
     await page.getByText('smime.p7m').waitFor();
@@ -63,16 +71,16 @@ describe('the quarantine page', () => {
   it('bounces the selected messages with a reason, by keyboard alone', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails/held`);
-    await page.getByLabel('0 of 2 selected').focus();
+    await page.getByLabel('Select all rows').focus();
     await page.keyboard.press('Space');
-    await page.getByLabel('2 of 2 selected').waitFor();
-    await page.keyboard.press('Tab');
-    assert.equal(await page.locator(':focus').textContent(), 'Release');
+    await page.getByText('2 selected').waitFor();
+    await stage.check('held selected');
+    await page.getByRole('region', { name: 'Selection' }).getByRole('button', { name: 'Release' }).focus();
     await page.keyboard.press('Tab');
     await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('This applies to 2 messages.').waitFor();
+    await dialog.getByText('Bounce 2 messages').waitFor();
     await dialog.getByLabel('Reason').focus();
     await page.keyboard.type('not for them');
     await stage.shot('held-dialog');
@@ -83,14 +91,31 @@ describe('the quarantine page', () => {
     assert.deepEqual([last?.name, last?.by.reason], ['sendBack', 'not for them']);
   });
 
+  it('releases a message in two clicks from the overview', async () => {
+    const { page, web } = stage;
+    await page.goto(web.url);
+    await page.getByRole('navigation').getByRole('link', { name: 'Quarantine' }).click();
+    await page.getByRole('row', { name: 'petra@' }).getByRole('button', { name: 'Release' }).click();
+    await page.getByText('Message released and queued for delivery').waitFor();
+    assert.equal(web.state.commands.at(-1)?.name, 'release');
+    // Skipping a rule needs a reason, which is typed without another click.
+    await page.getByRole('row', { name: 'otto@' }).getByRole('button', { name: 'Release' }).click();
+    await page.locator('textarea:focus').fill('the boss agrees');
+    await page.keyboard.press('Enter');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    const last = web.state.commands.at(-1);
+    assert.deepEqual([last?.name, last?.by.reason], ['pastRule', 'the boss agrees']);
+  });
+
   it('pages through thousands of messages in the chosen order, and downloads the whole list', async () => {
     const { page, web } = stage;
     for (let n = 1000; n < 3100; n++) web.state.held.push(held(`m-${n}`, 1, { sender: `p${n}@example.org` }));
     await page.goto(`${web.url}/mails/held`);
-    await page.getByLabel('Sort by').selectOption({ label: 'Sender, descending' });
-    await page.getByText('p3099@example.org').waitFor();
+    await sortBy('Sender', 'ascending');
+    await sortBy('Sender', 'descending');
+    await page.getByText('p3099@example.org', { exact: true }).waitFor();
     await page.getByRole('button', { name: 'Next page' }).click();
-    await page.getByText('p2999@example.org').waitFor();
+    await page.getByText('p2999@example.org', { exact: true }).waitFor();
     await page.getByText('2102 entries · page 2').waitFor();
     const saved = page.waitForEvent('download');
     await page.getByRole('button', { name: 'Export CSV' }).click();
@@ -109,21 +134,22 @@ describe('the quarantine page', () => {
 
   it('lists processed messages oldest first, or by sender', async () => {
     const { page, web } = stage;
-    const first = (id: string) => page.locator(`a.sg-row-link:first-child[href$="${id}"]`).waitFor();
+    const first = (text: string) => page.locator('tbody tr:first-child', { hasText: text }).waitFor();
     await page.goto(`${web.url}/mails`);
-    await first(WAITING_ID);
-    await page.getByLabel('Sort by').selectOption({ label: 'Time, ascending' });
-    await first(MAIL_ID);
-    await page.getByLabel('Sort by').selectOption({ label: 'Sender, descending' });
+    await first('Inbound');
+    await sortBy('Time', 'ascending');
+    await first('Delivered');
+    await sortBy('Sender', 'ascending');
+    await sortBy('Sender', 'descending');
     await page.reload();
     await page.getByText('3 entries').waitFor();
-    await first(WAITING_ID);
+    await first('Inbound');
     const more = Array.from({ length: 1_100 }, (_, n) =>
       JSON.stringify({ ...journals.receive[0], spoolId: `m-${n}`, sender: `p${1000 + n}@many.example` }),
     );
     appendFileSync(join(web.layout.trace, 'receive.jsonl'), `${more.join('\n')}\n`);
     await page.reload();
-    await page.getByText(/Only the \d+ most recent matches are sorted/).waitFor();
+    await page.getByText(/Sorted within the \d+ matches on this page/).waitFor();
     await stage.shot('mails-sorted');
     const saved = page.waitForEvent('download');
     await page.getByRole('button', { name: 'Export CSV' }).click();

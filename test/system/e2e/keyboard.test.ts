@@ -77,14 +77,15 @@ describe('the admin UI by keyboard alone', () => {
   });
 
   it('gives every page its own title, and Tab reaches each control visibly and without a trap', async () => {
-    const paths = new Set(['/password', '/mails/held', ...(await page.evaluate<string[]>(OFFERED))]);
+    const views = ['quarantine', 'queue', 'rejected'].map((view) => `/mails?view=${view}`);
+    const paths = new Set(['/password', ...views, ...(await page.evaluate<string[]>(OFFERED))]);
     const titles = new Map<string, string>();
     const faults: string[] = [];
     for (const path of paths) {
       await page.evaluate(`history.pushState({}, '', ${JSON.stringify(path)})`);
       await drawn();
       await keys.rest(page.locator('h1'));
-      const shown = new URL(page.url()).pathname; // A menu entry may redirect.
+      const shown = page.url().slice(gateway.webUrl.length); // A menu entry may redirect.
       if (titles.has(shown)) continue;
       titles.set(shown, await page.title());
       faults.push(...(await keys.round()).map((one) => `${path}: ${one}`));
@@ -151,13 +152,21 @@ describe('the admin UI by keyboard alone', () => {
     await submit(gateway.insidePort, { from: 'hr-ann@example.org', to: ['bob@partner.example'], mail });
     await open('Message tracking');
     await keys.type(field('Search'), 'hr-ann');
-    await page.locator('a.sg-row-link', { hasText: 'alice@' }).waitFor({ state: 'detached' });
+    await page.getByRole('row', { name: 'alice@' }).first().waitFor({ state: 'detached' });
     await keys.press(
-      page.locator('a.sg-row-link', { hasText: 'hr-ann@' }).filter({ hasText: 'quarantined' }),
+      page
+        .getByRole('row', { name: /hr-ann@.*Quarantined/ })
+        .getByRole('button')
+        .first(),
     );
+    await keys.rest(page.locator('[role=dialog] *'));
     await keys.press(button('Release'));
-    await giveReason();
+    await keys.rest(page.getByLabel('Reason'));
+    await enter('asked for');
     await button('Release').waitFor({ state: 'detached' });
+    await keys.rest(page.locator('[role=dialog], [role=dialog] *'));
+    await page.keyboard.press('Escape');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
     await keys.rest(page.locator('main *'));
   });
 

@@ -112,7 +112,7 @@ describe('the page of a queued message', () => {
     await stage.shot('mail-replay');
   });
 
-  it('holds, bounces and deletes a message, and releases one past its rule, each with a reason', async () => {
+  it('holds a message, and asks for a reason to bounce it, delete it or release it past its rule', async () => {
     const { page, web } = stage;
     const perform = async (path: string, action: string): Promise<void> => {
       await page.goto(`${web.url}${path}`);
@@ -124,14 +124,16 @@ describe('the page of a queued message', () => {
       await dialog.getByRole('button', { name: action }).click();
       await dialog.waitFor({ state: 'detached' });
     };
-    await perform(`/mails/${MAIL_ID}`, 'Hold');
+    await page.goto(`${web.url}/mails/${MAIL_ID}`);
+    await page.getByRole('button', { name: 'Hold' }).click();
+    await page.getByText('Message put on hold').waitFor();
     await perform(`/mails/${MAIL_ID}`, 'Bounce');
     await perform(`/mails/${MAIL_ID}`, 'Delete');
     await perform(`/mails/${HELD_ID}`, 'Release');
     assert.deepEqual(
       web.state.commands.slice(-4).map(({ name, by }) => [name, by.actor, by.reason]),
       [
-        ['stop', 'operator/admin', 'because of Hold'],
+        ['stop', 'operator/admin', ''],
         ['giveBack', 'operator/admin', 'because of Bounce'],
         ['remove', 'operator/admin', 'because of Delete'],
         ['pastRule', 'operator/admin', 'because of Release'],

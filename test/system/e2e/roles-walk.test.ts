@@ -17,6 +17,9 @@ const BY_LINK: Readonly<Record<string, string>> = {
   auditor: '/system/setup',
 };
 
+/** The menu entries that share their path with another. */
+const VIEWS = `[...document.querySelectorAll('a.sg-nav[href*="view="]')].map((link) => link.getAttribute('href'))`;
+
 describe('the pages in each role', () => {
   let stage: PageStage;
   let page: Page;
@@ -45,6 +48,10 @@ describe('the pages in each role', () => {
       await navigate(page, path);
       assert.deepEqual(await forbiddenCalls(page), [], `${path} asks for what is refused`);
       for (const more of await page.evaluate<string[]>(OFFERED)) found.add(more);
+    }
+    for (const view of await page.evaluate<string[]>(VIEWS)) {
+      await navigate(page, view);
+      assert.deepEqual(await forbiddenCalls(page), [], `${view} asks for what is refused`);
     }
     return [...found];
   }

@@ -8,7 +8,9 @@ const PATIENCE_MS = 120_000;
 /** Neither the menu nor a tab leads to these, nor to a route with a parameter. */
 const LINKED_ONLY = [
   '/password',
+  '/mails/held',
   '/mail-flow',
+  '/mail-flow/queue',
   '/system',
   '/certificates/recovery',
   '/certificates/first-use',

@@ -25,7 +25,6 @@ const EXAMPLES: Readonly<Record<string, string>> = {
 const SHOWS: Readonly<Record<string, string>> = {
   '/': 'All systems operational',
   '/mails': 'petra@partner.example',
-  '/mails/held': 'Quarantined by rule “Boss reads it”',
   '/mails/$spoolId': 'Greylisted',
   '/reports': 'old.example',
   '/approvals': 'Anna has a new laptop',
@@ -38,8 +37,7 @@ const SHOWS: Readonly<Record<string, string>> = {
   '/mail-flow/cloud': 'Exchange Online (Microsoft 365) · example.org',
   '/mail-flow/devices': 'Update its firmware',
   '/mail-flow/dkim': 'sealgate2-ed._domainkey.example.org',
-  '/mail-flow/door': 'rule “Blocked network”',
-  '/mail-flow/queue': 'By domain',
+  '/mail-flow/door': 'Blocked network',
   '/people': 'anna@example.org',
   '/people/$address': 'Anna Muster',
   '/external-users': 'petra@partner.example',

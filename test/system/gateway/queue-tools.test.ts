@@ -4,10 +4,13 @@
  * @story
  */
 import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import { parse } from 'yaml';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { AuditRow } from '#node/admin/features/audit/log/audit-types.ts';
-import type { QueuedEverywhere, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import type { PartSummary } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { ActEnd, QueuedEverywhere, QueueRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { freePort } from '../../support/free-port.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
@@ -122,6 +125,45 @@ describe('the queue commands', () => {
     assert.deepEqual(
       rows.map(({ reason }) => reason),
       ['test mails', 'gone for good', 'they are back', 'they moved'],
+    );
+  });
+
+  it('find a rejected message and a queued one by part of an address', async () => {
+    const mail = 'Subject: x\r\n\r\nhello\r\n';
+    await submit(gateway.insidePort, { from: ann, to: ['karl.winter@down.example'], mail });
+    await assert.rejects(
+      submit(gateway.outsidePort, { from: 'eva.winter@p.example', to: ['relay@elsewhere.example'], mail }),
+    );
+    await waits(({ rows }) => rows[0]?.attempts === 1);
+    const out = await done('trace', '--search', 'winter');
+    assert.match(out, /eva\.winter@p\.example +relay@elsewhere\.example +rejected +5\d\d 5\.7\.1/);
+    assert.match(out, /karl\.winter@down\.example/);
+    assert.match(await done('trace', /rejected\.\S+/.exec(out)?.[0] ?? ''), /eva\.winter/);
+    assert.doesNotMatch(await done('trace', '--rejected'), /karl/);
+    assert.match(await done('trace', '--direction', 'outbound', '--unencrypted', '--to', 'winter'), /karl/);
+  });
+
+  it('act on several messages with a result for each, and retry by the current routes', async () => {
+    const { rows, domains } = await list();
+    const queueId = rows[0]?.queueId ?? '';
+    assert.deepEqual(domains[0]?.ages, [1, 0, 0, 0]);
+    const [summary] = await gateway.admin.change<PartSummary[]>('mails.summaries', { ids: [queueId] });
+    assert.deepEqual([summary?.direction, summary?.rules], ['outbound', ['all']]);
+    const act = (name: string, ...queueIds: string[]): Promise<ActEnd[]> =>
+      gateway.admin.change('queue.actOnQueued', { act: name, queueIds });
+    assert.deepEqual(
+      (await act('stop', queueId, 'gone')).map(({ problem }) => problem),
+      [null, 'This message is not in the queue.'],
+    );
+    await assert.rejects(act('remove', queueId), /reason/);
+    const catchAll = parse(readFileSync(gateway.settingsFile, 'utf8')).send.routes.slice(-1);
+    await done('config', 'set', 'send.routes', JSON.stringify(catchAll), '--reason', 'new server');
+    await waits(({ total }) => total === 1, { state: 'stopped' });
+    assert.deepEqual(await act('retry', queueId), [{ id: queueId, problem: null }]);
+    await until(
+      () => gateway.delivered.some(({ recipients }) => recipients.includes('karl.winter@down.example')),
+      WAIT_MS,
+      () => gateway.output(),
     );
   });
 });

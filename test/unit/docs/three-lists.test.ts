@@ -15,6 +15,7 @@ type Exceptions = Readonly<Record<string, string>>;
 const WITHOUT_COMMAND: Exceptions = {
   'the command line has no session': 'session.*',
   'it only counts what other commands list': 'status.counters',
+  'it serves the columns and the selection of a table': 'mails.summaries queue.actOnQueued',
   'the editor of the page turns its fields into YAML': 'policy.sourceOf',
   'the command finds the same answer by itself, also without a running page':
     'queue.explainRoute audit.difference',
@@ -24,6 +25,8 @@ const WITHOUT_COMMAND: Exceptions = {
 };
 
 const WITHOUT_PAGE: Exceptions = {
+  'the page acts on a selection, and searches the rejections of all gateways':
+    'queue.retry queue.giveBack queue.stop queue.remove door.refused',
   'it reads and writes whole folders of files': 'ediscovery.*',
   'the page calls a procedure that does this and more':
     'people.list queue.list queue.held queue.release queue.drop queue.actOnDomain cluster.remove directory.about',

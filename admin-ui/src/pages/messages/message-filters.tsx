@@ -1,88 +1,149 @@
-/** The message list's filters other than search text and state. Each is kept in the URL. */
+/** The filters of message tracking. The URL is their only state, so a view can be bookmarked and shared. */
 
-import { Group, Select } from '@mantine/core';
+import { useDebouncedCallback } from '@mantine/hooks';
+import { getRouteApi } from '@tanstack/react-router';
+import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { TextField } from '../../components/fields.tsx';
+import { RowButton, SubtleButton } from '../../components/buttons.tsx';
+import { type FieldProps, TextField } from '../../components/fields.tsx';
+import { TableFilter, TableSearch } from '../../components/lists.tsx';
+import { fromWallTime, toWallTime } from '../../components/time-zone.ts';
 
-const SENT_AS = [
-  'smime',
-  'openpgp',
-  'pdf',
-  'webmail',
-  'signed',
-  'clear',
-  'untouched',
-  'unencrypted',
-] as const;
+const DEBOUNCE_MS = 250;
 
-export interface MessageFilters {
-  readonly from?: string;
-  readonly to?: string;
-  readonly rule?: string;
-  readonly server?: string;
-  /** The protection with which the message left the gateway. */
-  readonly left?: string;
-  /** In the format of a `datetime-local` input. */
-  readonly since?: string;
-  readonly until?: string;
+const route = getRouteApi('/mails');
+
+const useUrlState = () => route.useSearch();
+
+type UrlState = ReturnType<typeof useUrlState>;
+type FilterName = Exclude<keyof UrlState, 'view' | 'group' | 'order' | 'open'>;
+
+export function useTrackingUrl() {
+  const { view, group, order, open, ...filters } = useUrlState();
+  const navigate = route.useNavigate();
+  const change = (changes: UrlState, replace = true): void =>
+    void navigate({ search: (previous) => ({ ...previous, ...changes }), replace, resetScroll: false });
+  const isFiltered = Object.entries(filters).some(([name, value]) => value && name !== 'at');
+  const clear = (): void => void navigate({ search: { view, group, order }, replace: true });
+  return { view, group, order, open, filters, isFiltered, change, clear };
 }
 
-export function toQueryFilters({ left: sentAs, since, until, ...texts }: MessageFilters) {
-  const moment = (text: string | undefined): number | undefined => {
-    const atMs = text ? new Date(text).getTime() : Number.NaN;
-    return Number.isNaN(atMs) ? undefined : atMs;
-  };
+/** The value if it is one of the choices. A URL may contain anything. */
+export const oneOf = <Choice extends string>(choices: readonly Choice[], value: string | undefined) =>
+  choices.find((choice) => choice === value);
+
+/** Accepts Unix milliseconds, an ISO time with an offset, or a time on the gateway's clock. */
+export function timeIn(text: string | undefined): number | undefined {
+  if (!text) return undefined;
+  const hasOffset = /T.*(?:Z|[+-]\d\d:\d\d)$/.test(text);
+  const atMs = /^\d{1,14}$/.test(text) ? Number(text) : hasOffset ? Date.parse(text) : fromWallTime(text);
+  return atMs >= 0 ? atMs : undefined;
+}
+
+/** What is typed reaches the URL after a pause. Any other change of the URL replaces it. */
+function useTypedFilter(name: FilterName): FieldProps<string> {
+  const { filters, change } = useTrackingUrl();
+  const inUrl = filters[name] ?? '';
+  const [input, setInput] = useState({ text: inUrl, seen: inUrl, sent: inUrl });
+  const send = useDebouncedCallback((text: string) => {
+    setInput((previous) => ({ ...previous, sent: text }));
+    change({ [name]: text || undefined });
+  }, DEBOUNCE_MS);
+  if (input.seen !== inUrl)
+    setInput({ text: inUrl === input.sent ? input.text : inUrl, seen: inUrl, sent: inUrl });
   return {
-    ...texts,
-    left: SENT_AS.find((value) => value === sentAs),
-    sinceMs: moment(since),
-    untilMs: moment(until),
+    value: input.text,
+    onChange(text) {
+      setInput({ ...input, text });
+      send(text);
+    },
   };
 }
 
-interface MessageFilterFieldsProps {
-  readonly filters: MessageFilters;
-  change(changes: MessageFilters): void;
+/** What is being typed stays as it is, even with an unfinished year. */
+function asInputTime(text: string): string {
+  if (/^\d+-\d\d-\d\dT\d\d:\d\d$/.test(text)) return text;
+  const atMs = timeIn(text);
+  return atMs === undefined ? '' : toWallTime(atMs).slice(0, 16);
 }
 
-export function MessageFilterFields({ filters, change }: MessageFilterFieldsProps) {
+function TextFilter({ name }: { name: FilterName }) {
   const { t } = useTranslation();
-  const field = (name: 'from' | 'to' | 'rule' | 'server', label: string) => (
-    <TextField
-      flex="1 1 180px"
-      label={label}
-      value={filters[name] ?? ''}
-      onChange={(input) => change({ [name]: input })}
-    />
-  );
-  const time = (name: 'since' | 'until') => (
-    <TextField
-      flex="1 1 200px"
-      type="datetime-local"
-      label={t(`mailFilter.${name}`)}
-      value={filters[name] ?? ''}
-      onChange={(input) => change({ [name]: input })}
-    />
-  );
+  const { value, onChange } = useTypedFilter(name);
+  const isTime = name === 'since' || name === 'until';
   return (
-    <Group gap="md" align="flex-end">
-      {field('from', t('mailFilter.sender'))}
-      {field('to', t('mailFilter.recipient'))}
-      {field('rule', t('mailFilter.rule'))}
-      {field('server', t('mailFilter.server'))}
-      <Select
-        allowDeselect
-        flex="1 1 180px"
-        label={t('mailFilter.left')}
-        value={filters.left ?? ''}
-        onChange={(sentAs) => change({ left: sentAs ?? '' })}
-        data={[
-          { value: '', label: t('mails.every') },
-          ...SENT_AS.map((value) => ({ value: value, label: t(`mailFilter.leftAs.${value}`) })),
-        ]}
-      />
-      {time('since')}
-      {time('until')}
-    </Group>
+    <TextField
+      size="xs"
+      flex="1 1 150px"
+      maw={280}
+      type={isTime ? 'datetime-local' : 'text'}
+      label={t(`mailFilter.${name}`)}
+      value={isTime ? asInputTime(value) : value}
+      onChange={onChange}
+    />
+  );
+}
+
+interface ChoiceFilterProps<Choice extends string> {
+  readonly name: FilterName;
+  readonly label: string;
+  readonly choices: readonly Choice[];
+  readonly value: Choice | undefined;
+  labelOf(choice: Choice): string;
+  /** Another parameter that the choice overrides. */
+  readonly replaces?: FilterName;
+}
+
+export function ChoiceFilter<Choice extends string>(props: ChoiceFilterProps<Choice>) {
+  const { name, label, choices, value, labelOf, replaces = name } = props;
+  const { change } = useTrackingUrl();
+  return (
+    <TableFilter
+      label={label}
+      choices={choices.map((choice) => ({ value: choice, label: labelOf(choice) }))}
+      value={value ?? ''}
+      onChange={(choice) => change({ [replaces]: undefined, [name]: choice || undefined })}
+    />
+  );
+}
+
+interface FilterBarProps {
+  readonly placeholder: string;
+  /** The text filters behind "More filters". */
+  readonly fields: readonly FilterName[];
+  readonly children?: ReactNode;
+  /** Further controls behind "More filters", and whether one of them is set. */
+  readonly more?: { readonly controls: ReactNode; readonly isSet: boolean };
+}
+
+export function FilterBar({ placeholder, fields, children, more }: FilterBarProps) {
+  const { t } = useTranslation();
+  const { filters, isFiltered, clear } = useTrackingUrl();
+  const search = useTypedFilter('search');
+  const isSet = more?.isSet || fields.some((name) => filters[name]);
+  const [isExpanded, setExpanded] = useState(false);
+  // A filter that is set is never hidden.
+  if (isSet && !isExpanded) setExpanded(true);
+  return (
+    <>
+      <search className="sg-table-bar">
+        <TableSearch placeholder={placeholder} {...search} />
+        {children}
+        {!isSet && (
+          <RowButton aria-expanded={isExpanded} onClick={() => setExpanded(!isExpanded)}>
+            {t(isExpanded ? 'mailFilter.less' : 'mailFilter.more')}
+          </RowButton>
+        )}
+        {isFiltered && <SubtleButton onClick={clear}>{t('mailFilter.clear')}</SubtleButton>}
+      </search>
+      {isExpanded && (
+        <div className="sg-table-bar" style={{ alignItems: 'flex-end', paddingTop: 0 }}>
+          {fields.map((name) => (
+            <TextFilter key={name} name={name} />
+          ))}
+          {more?.controls}
+        </div>
+      )}
+    </>
   );
 }

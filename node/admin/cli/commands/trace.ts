@@ -14,6 +14,8 @@ import {
   type MessageStatus,
   STATE_BY_STATUS,
 } from '#node/admin/features/mail/messages/message-status.ts';
+import { DIRECTIONS } from '#node/admin/features/mail/messages/message-summary.ts';
+import { keyOfRejectionId } from '#node/admin/features/mail/messages/rejections.ts';
 import { causeOf, rowOf } from '#node/admin/features/mail/messages/trace-model.ts';
 import { PROTECTION_FILTERS } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
@@ -58,11 +60,12 @@ const REQUEST_ROWS_MAX = 1_000; // The most that the gateway returns per request
 export const commands: Commands = {
   trace: command({
     summary: 'Search recent messages on all gateways, or show the trace of one',
-    details: 'With an ID, shows every step and the reasons for each decision.',
+    details:
+      'With an ID, shows every step and the reasons for each decision. A search by words or address also finds SMTP rejections; with --json, only --rejected does.',
     args: { spoolId: optionalArg('ID') },
     options: {
       replay: flag('Repeat the decision with the rules of that time, showing each condition'),
-      search: option('TEXT', 'Search for words or a message ID', ''),
+      search: option('TEXT', 'Search for any part of an address, a Message-ID or an ID', ''),
       from: option('ADDRESS', 'Only messages from this sender'),
       to: option('ADDRESS', 'Only messages to this recipient'),
       since: option(orEmpty(timeOrAge), 'Start of the period: a time, or an age such as 2h'),
@@ -74,16 +77,32 @@ export const commands: Commands = {
         `Only messages sent as: ${PROTECTION_FILTERS.join(', ')}`,
       ),
       server: option('NAME', 'Only messages exchanged with this server'),
+      direction: option(
+        orEmpty(oneOf(DIRECTIONS, 'DIRECTION')),
+        `Only this direction: ${DIRECTIONS.join(', ')}`,
+      ),
+      unencrypted: flag('Only messages that arrived unencrypted, or were sent so to any recipient'),
+      rejected: flag('Only SMTP rejections'),
       ...listOptions({ time: 'atMs', from: 'sender', to: 'recipients', state: 'state' }),
     },
     async run(context, input) {
-      if (input.spoolId) return showMessage(context, input.spoolId, input.replay);
+      const rejectionId = input.spoolId && keyOfRejectionId(input.spoolId) ? input.spoolId : null;
+      if (input.spoolId && !rejectionId) return showMessage(context, input.spoolId, input.replay);
       if (input.replay) throw new UsageError('--replay requires a message ID');
       // The gateway returns traces in time order only; any other order is applied here.
       const order = sortOrder(input);
       const isOldestFirst = order === 'atMs';
+      const hasText = Boolean(input.search || input.from || input.to);
       const filters = {
-        search: input.search,
+        search: rejectionId ?? input.search,
+        direction: input.direction,
+        encryption: input.unencrypted ? ('unencrypted' as const) : undefined,
+        rejected:
+          input.rejected || rejectionId
+            ? ('only' as const)
+            : hasText && !context.json
+              ? ('include' as const)
+              : undefined,
         state: input.state?.state ?? null,
         left: input.sentAs,
         from: input.from || undefined,
@@ -101,7 +120,11 @@ export const commands: Commands = {
           limit: Math.min(remaining, REQUEST_ROWS_MAX),
         });
         const status = input.state?.status;
-        return { ...page, rows: page.rows.filter((row) => !status || row.status === status) };
+        const accepted = page.rows.filter((row) => !status || row.status === status);
+        const rejected = (page.rejections ?? []).map((row) => ({ ...row, state: 'rejected' as const }));
+        const rows = [...accepted, ...rejected];
+        if (rejected.length > 0) rows.sort((a, b) => (isOldestFirst ? a.atMs - b.atMs : b.atMs - a.atMs));
+        return { ...page, rows };
       });
       const rows = order?.endsWith('atMs') ? result.rows : sortedRows(result.rows, order);
       const gaps = flatten([
@@ -114,12 +137,15 @@ export const commands: Commands = {
         ),
       ]);
       const lines = table(rows, {
-        id: (r) => r.spoolId,
+        id: (r) => (r.state === 'rejected' ? r.id : r.spoolId),
         time: (r) => formatTime(r.atMs),
-        from: (r) => r.sender ?? '<>',
+        from: (r) => r.sender || '<>',
         to: (r) => r.recipients.join(' '),
-        state: (r) => formatStatus(r.status),
-        protection: describeProtection,
+        state: (r) => (r.state === 'rejected' ? r.state : formatStatus(r.status)),
+        protection: (r) => (r.state === 'rejected' ? '' : describeProtection(r)),
+        reply:
+          rows.some(({ state }) => state === 'rejected') &&
+          ((r) => (r.state === 'rejected' ? `${r.reply} (to ${r.peer})` : '')),
         gateway: rows.some(({ gateways }) => gateways.length > 0) && formatGateways,
       });
       printRows(context, rows, lines, [...new Set(gaps)]);

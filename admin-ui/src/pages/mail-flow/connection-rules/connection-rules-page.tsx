@@ -1,4 +1,4 @@
-/** The connection rules, global limits, a rule test and recent rejections. */
+/** The connection rules, global limits and a rule test. */
 
 import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
@@ -6,13 +6,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RulesTestResult } from '../../../api/types.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { RelativeTime } from '../../../components/format.tsx';
 import { StackForm } from '../../../components/forms.tsx';
 import { PageHeader, Surface } from '../../../components/layout.tsx';
-import { ListCard } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { BodyText, Hint, LongText, RowTitle } from '../../../components/text.tsx';
+import { LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 import { LimitsCard } from './limits-card.tsx';
@@ -33,47 +31,7 @@ export function ConnectionRulesPage() {
           </>
         )}
       </QueryResult>
-      <RejectionsCard />
     </>
-  );
-}
-
-/** This gateway's most recent rejections, each with the rule that caused it. */
-function RejectionsCard() {
-  const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['connection-rules', 'refused'],
-    queryFn: () => api.door.refused.query(), // legacy name
-  });
-  return (
-    <QueryResult query={query}>
-      {(rows) => (
-        <ListCard
-          title={t('connectionRules.refused')}
-          empty={<BodyText p="md">{t('connectionRules.nothingRefused')}</BodyText>}
-          rows={rows}
-          truncationNote={t('connectionRules.onlyLast')}
-          columns={[
-            { label: t('list.time'), value: (row) => row.atMs, isTime: true },
-            { label: t('list.address'), value: (row) => row.peer },
-            { label: t('list.sender'), value: (row) => row.sender },
-            { label: t('list.recipient'), value: (row) => row.recipient },
-            { label: t('list.answer'), value: (row) => row.reply },
-            { label: t('list.rule'), value: (row) => row.rule, filter: true },
-          ]}
-          renderRow={(row) => (
-            <div key={Object.values(row).join(' ')} className="sg-row">
-              <LongText>{row.reply}</LongText>
-              <Hint long>
-                <RelativeTime atMs={row.atMs} /> ·{' '}
-                {[row.peer, row.listener, row.sender, row.recipient].filter(Boolean).join(' · ')}
-                {row.rule !== null && ` · ${t('connectionRules.byRule', { rule: row.rule })}`}
-              </Hint>
-            </div>
-          )}
-        />
-      )}
-    </QueryResult>
   );
 }
 

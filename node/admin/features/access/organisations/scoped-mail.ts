@@ -4,9 +4,10 @@
  * For an incoming message to two organisations, each sees only its own part, as if the other had not been addressed.
  */
 import type { TraceView } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { termsOf } from '#node/admin/features/mail/messages/message-terms.ts';
+import { rejectionFilter } from '#node/admin/features/mail/messages/rejections.ts';
 import type { MailParts } from '#node/admin/features/mail/messages/trace-records.ts';
 import { matchesSearch } from '#node/admin/features/mail/messages/trace-search.ts';
-import { termsOf } from '#node/admin/features/mail/messages/trace-terms.ts';
 import type { HeldAct, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { notFound, type Scope } from './scope.ts';
 
@@ -14,6 +15,11 @@ import { notFound, type Scope } from './scope.ts';
 export const scopedTraceView = (scope: Scope): TraceView => ({
   of: (parts) => visibleParts(parts, scope),
   isFoundBy: (request, spoolId, parts) => matchesSearch(request, spoolId, termsOf(parts)),
+  ofRejection(request, rejection) {
+    if (rejection.zone === 'inside' && rejection.sender && scope.has(rejection.sender)) return rejection;
+    const visible = { ...rejection, recipients: rejection.recipients.filter(scope.has) };
+    return visible.recipients.length > 0 && rejectionFilter(request)(visible) ? visible : null;
+  },
 });
 
 /** Returns null if no part of the message belongs to the organisation. */

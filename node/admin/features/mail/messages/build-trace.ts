@@ -106,6 +106,8 @@ export const formatTimeKey = (atMs: number): string => atMs.toString(16).padStar
 /** `<hex ms>!<id>`, which sorts by time identically on every gateway. Also serves as the search cursor. */
 export const timeKeyOf = (parts: MailParts, spoolId: string): string =>
   `${formatTimeKey(timeOf(parts))}!${spoolId}`;
+export const timeOfTimeKey = (timeKey: string): number =>
+  Number.parseInt(timeKey.slice(0, TIME_HEX_CHARS), 16);
 export const spoolIdOfTimeKey = (timeKey: string): string => timeKey.slice(TIME_HEX_CHARS + 1);
 
 /**

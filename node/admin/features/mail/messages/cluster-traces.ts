@@ -9,10 +9,14 @@
  */
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import { isSharedNoticeId, spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { buildTrace, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
 import { explainOutcome, type PlainAnswer } from './explain-outcome.ts';
 import { type FlowQuery, type FlowRow, flowRows } from './flow-steps.ts';
 import { type Hop, hopsOf } from './hops.ts';
+import { type MessageSummary, summaryOf } from './message-summary.ts';
+import { termsOf } from './message-terms.ts';
+import { rejectionKey, type SmtpRejection } from './rejections.ts';
 import { type TimelineEntry, timelineOf } from './timeline.ts';
 import { type MailRow, type MailTrace, rowOf } from './trace-model.ts';
 import { mergeParts } from './trace-parts.ts';
@@ -20,7 +24,6 @@ import { directionOf } from './trace-postings.ts';
 import type { TraceQuery, TraceResponseSource } from './trace-query.ts';
 import { type MailParts, NO_PARTS } from './trace-records.ts';
 import { isInTimeRange, matchesSearch, type TraceSearch } from './trace-search.ts';
-import { termsOf } from './trace-terms.ts';
 
 /** A gateway that handled a message. */
 export interface TraceOrigin {
@@ -42,8 +45,12 @@ interface Origins {
 }
 
 export interface MailPage {
-  readonly rows: readonly (MailRow & Origins)[];
+  readonly rows: readonly (MailRow & MessageSummary & Origins)[];
+  /** The SMTP rejections in the period that this page covers. Absent unless they were requested. */
+  readonly rejections?: readonly (SmtpRejection & Origins)[];
   readonly next: string | null;
+  /** The time at which the search stopped. Absent if `next` is null. */
+  readonly stoppedAtMs?: number;
   readonly silent: readonly SilentGateway[];
 }
 
@@ -66,7 +73,16 @@ export interface MailFlow {
   readonly silent: readonly string[];
 }
 
+/** What the trace says about a queued or quarantined part of a message. */
+export interface PartSummary extends MessageSummary {
+  readonly id: string;
+  readonly rules: readonly string[];
+  readonly isQuarantined: boolean;
+}
+
 export interface ClusterTraces {
+  /** Takes queue or quarantine IDs. Those without a trace are omitted. */
+  summaries(ids: readonly string[]): Promise<PartSummary[]>;
   search(request: TraceSearch): Promise<MailPage>;
   get(spoolId: string): Promise<MailStory>;
   flow(query: FlowQuery): Promise<MailFlow>;
@@ -95,9 +111,15 @@ export interface TraceView {
   /** The visible part of a message, or null if there is none. */
   of(mail: MailParts): MailParts | null;
   isFoundBy(request: TraceSearch, spoolId: string, visible: MailParts): boolean;
+  /** The visible part of a rejection, or null if there is none or the search does not find it. */
+  ofRejection(request: TraceSearch, rejection: SmtpRejection): SmtpRejection | null;
 }
 
-const UNRESTRICTED: TraceView = { of: (mail) => mail, isFoundBy: () => true };
+const UNRESTRICTED: TraceView = {
+  of: (mail) => mail,
+  isFoundBy: () => true,
+  ofRejection: (_, rejection) => rejection,
+};
 
 /** Counts all messages, regardless of organisation. */
 async function flowOf(queryGateways: QueryGateways, query: FlowQuery): Promise<MailFlow> {
@@ -121,19 +143,28 @@ async function searchAll(
   request: TraceSearch,
 ): Promise<MailPage> {
   const { compare } = directionOf(request);
-  const { before, limit, state } = request;
+  const { before, limit, state, status } = request;
   const found = selectSources(await queryGateways({ ask: 'find', ...request }));
   const moments = [...new Set(found.sources.flatMap(({ answer }) => answer.moments))].sort(compare);
+  const rejected = rejectionsIn(found);
+  const timeKeys = [...moments, ...rejected.keys()].sort(compare);
   const pageEnds = found.sources.flatMap(({ answer }) => answer.next ?? []);
-  const last = moments[limit - 1];
-  if (moments.length > limit && last !== undefined) pageEnds.push(last);
+  const last = timeKeys[limit - 1];
+  if (timeKeys.length > limit && last !== undefined) pageEnds.push(last);
   const [end = null] = pageEnds.sort(compare);
   const isOnPage = (timeKey: string): boolean =>
     (end === null || compare(timeKey, end) <= 0) && (before === null || compare(timeKey, before) > 0);
   const timeKeysById = Map.groupBy(moments.filter(isOnPage), spoolIdOfTimeKey);
-  if (timeKeysById.size === 0) return { rows: [], next: end, silent: found.silent };
+  const rejections = timeKeys.filter(isOnPage).flatMap((timeKey) => {
+    const { rejection, gateways = [] } = rejected.get(timeKey) ?? {};
+    const visible = rejection && view.ofRejection(request, rejection);
+    return visible ? [{ ...visible, gateways }] : [];
+  });
+  const page = { ...(request.rejected && { rejections }), next: end };
+  if (timeKeysById.size === 0) return { rows: [], ...page, silent: found.silent };
   const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [...timeKeysById.keys()] }));
   const rows = [...timeKeysById].flatMap(([id, timeKeysOnPage]) => {
+    if (isSharedNoticeId(id)) return []; // Earlier versions indexed these.
     const { parts, gateways, each } = combineSources(fetched, id);
     const [timeKey = ''] = [
       ...timeKeysOnPage,
@@ -141,15 +172,29 @@ async function searchAll(
     ].sort();
     const visible = each.length === 0 ? null : view.of(parts);
     if (visible === null || !view.isFoundBy(request, id, visible)) return [];
-    const row = rowOf(buildTrace(id, visible));
-    const matches = state === null || row.state === state;
+    const mail = buildTrace(id, visible);
+    const row = { ...rowOf(mail), ...summaryOf(mail) };
+    // One gateway's records of a message that was taken over may be out of date.
+    const matches =
+      (state === null || row.state === state) &&
+      (!status || [mail, ...mail.outcomes].some((one) => one.status === status));
     return isOnPage(timeKey) && matches ? [{ moment: timeKey, row: { ...row, gateways } }] : [];
   });
   rows.sort((a, b) => compare(a.moment, b.moment));
   // A gateway running an earlier version may understand only the second query.
   const silent = mergeUnreachable([...fetched.silent, ...found.silent]);
-  return { rows: rows.map(({ row }) => row), next: end, silent };
+  return { rows: rows.map(({ row }) => row), ...page, silent };
 }
+
+/** By time key. Several replicas may report the same one. */
+const rejectionsIn = ({ sources, isAlone }: SelectedSources) =>
+  new Map(
+    sources.flatMap(({ origin, answer }) =>
+      (answer.rejections ?? []).map(
+        (rejection) => [rejectionKey(rejection), { rejection, gateways: isAlone ? [] : [origin] }] as const,
+      ),
+    ),
+  );
 
 /** The time keys at which the search finds a message, according to each gateway's records. */
 function matchingTimeKeys(request: TraceSearch, spoolId: string, each: readonly MailParts[]): string[] {
@@ -166,9 +211,45 @@ export const mergeUnreachable = (all: readonly SilentGateway[]): SilentGateway[]
     hasCopy: same.every(({ hasCopy }) => hasCopy),
   }));
 
+async function summariesOf(
+  queryGateways: QueryGateways,
+  view: TraceView,
+  ids: readonly string[],
+): Promise<PartSummary[]> {
+  const idsByMessage = Map.groupBy(ids, (id) => spoolIdIn(id) ?? id);
+  const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [...idsByMessage.keys()] }));
+  return [...idsByMessage].flatMap(([spoolId, partIds]) => {
+    const { parts, each } = combineSources(fetched, spoolId);
+    const visible = each.length > 0 ? view.of(parts) : null;
+    if (!visible) return [];
+    const { session, decision } = buildTrace(spoolId, visible);
+    return partIds.map((id) => {
+      const all = decision?.recipients ?? [];
+      const ofCopy = all
+        .map((recipient) => ({
+          ...recipient,
+          copies: recipient.copies.filter(({ queueId }) => queueId === id),
+        }))
+        .filter(({ copies }) => copies.length > 0);
+      // Any other ID is that of a quarantined part or of a notification, for which nothing has been encrypted.
+      const recipients = ofCopy.length > 0 ? ofCopy : all.filter(({ end }) => end === 'hold');
+      const summary = summaryOf({
+        session,
+        decision: decision && recipients.length > 0 ? { ...decision, recipients } : null,
+      });
+      const rules = [...new Set(recipients.flatMap(({ rule }) => rule ?? []))];
+      const isQuarantined = ofCopy.some(({ copies }) =>
+        copies.some(({ status }) => status === 'quarantined'),
+      );
+      return { id, ...summary, rules, isQuarantined };
+    });
+  });
+}
+
 export function clusterTraces(queryGateways: QueryGateways, view: TraceView = UNRESTRICTED): ClusterTraces {
   return {
     search: (request) => searchAll(queryGateways, view, request),
+    summaries: (ids) => summariesOf(queryGateways, view, ids),
     flow: (query) => flowOf(queryGateways, query),
     async get(spoolId) {
       const fetched = selectSources(await queryGateways({ ask: 'parts', spoolIds: [spoolId] }));

@@ -38,6 +38,7 @@ const LEGACY_STEPS: readonly (readonly [prefix: string, step: Message])[] = [
   ['no encryption possible', reason('step.noEncryption.clear')],
   ['a meeting request, by the setting', reason('step.meeting.signed')],
   ['direction: incoming', reason('step.direction.incoming')],
+  ['direction: relay', reason('step.direction.relay')],
   ['direction: internal', reason('step.direction.internal')],
   ...(['smime', 'openpgp', 'pdf', 'webmail'] as const).map(
     (method) =>
@@ -48,6 +49,9 @@ const LEGACY_STEPS: readonly (readonly [prefix: string, step: Message])[] = [
 const stepsOf = ({ reasons, reasonCodes }: RecipientDecision): Message[] =>
   reasonCodes?.filter((one) => typeof one !== 'string') ??
   reasons.flatMap((text) => LEGACY_STEPS.find(([prefix]) => text.startsWith(prefix))?.[1] ?? []);
+
+export const hasStep = (decided: RecipientDecision, prefix: string): boolean =>
+  stepsOf(decided).some(({ code }) => code.startsWith(prefix));
 
 export const isDecryptRequest = ({ reasonCodes = [] }: Pick<RecipientDecision, 'reasonCodes'>): boolean =>
   reasonCodes.some((one) => typeof one !== 'string' && one.code.startsWith('decrypt.'));
@@ -62,7 +66,7 @@ export function explainOutcome(decided: RecipientDecision): PlainAnswer {
   if (end === 'deleted') return { kind: 'deleted', rule };
   const protections = copies.map(({ protection }) => protectionKindOf(protection));
   const steps = stepsOf(decided);
-  const has = (prefix: string): boolean => steps.some(({ code }) => code.startsWith(prefix));
+  const has = (prefix: string): boolean => hasStep(decided, prefix);
   // With several copies, report the least protected one, so that an encrypted copy never hides an unencrypted one.
   const method = protections.find(
     (protection) => protection === 'smime' || protection === 'openpgp' || protection === 'pdf',

@@ -88,6 +88,6 @@ async function answerFrom(
 ): Promise<TraceResponseSource> {
   if (query.ask === 'parts')
     return { of, moments: [], next: null, mails: [...(await index.parts(query.spoolIds))] };
-  const { moments, next } = await index.find(query);
-  return { of, moments: [...moments], next, mails: [] };
+  const { moments, rejections, next } = await index.find(query);
+  return { of, moments: [...moments], rejections, next, mails: [] };
 }

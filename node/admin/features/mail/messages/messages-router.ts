@@ -6,6 +6,7 @@ import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { sortedRows } from '#node/admin/server/api/sorted-rows.ts';
 import { read, router } from '#node/admin/server/api/trpc.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { timeOfTimeKey } from './build-trace.ts';
 import { type ClusterTraces, type MailPage, mergeUnreachable } from './cluster-traces.ts';
 import { FLOW_RANGES, flowQuery } from './flow-steps.ts';
 import { MAIL_STATES } from './message-status.ts';
@@ -13,9 +14,10 @@ import { ROWS_MAX, TEXT_CHARS_MAX, traceFilters } from './trace-query.ts';
 import type { TraceSearch } from './trace-search.ts';
 
 const LIST_ROWS_MAX = 10 * ROWS_MAX;
+const SEARCHES_MAX = 10;
 const GATHER_MS_MAX = 4_000; // Each search may wait for an unreachable gateway. After this, return a short page with `next`.
 
-export interface ListRequest extends Omit<TraceSearch, 'isOldestFirst'> {
+export interface ListRequest extends Omit<TraceSearch, 'isOldestFirst' | 'matchesAnyPart'> {
   /** A row field, prefixed with `-` for descending order. Defaults to `-atMs`. */
   readonly order?: string | undefined;
 }
@@ -31,20 +33,28 @@ export async function listMessages(
   traces: Pick<ClusterTraces, 'search'>,
   { order = '-atMs', limit, ...query }: ListRequest,
 ): Promise<MailPage> {
-  const request: Omit<TraceSearch, 'limit'> = order === 'atMs' ? { ...query, isOldestFirst: true } : query;
+  // Set only where they matter, because gateways running an earlier version do not respond to them.
+  const request: Omit<TraceSearch, 'limit'> = {
+    ...query,
+    ...(order === 'atMs' && { isOldestFirst: true }),
+    ...((query.search || query.from || query.to) && { matchesAnyPart: true }),
+  };
   const endMs = Date.now() + GATHER_MS_MAX;
   const pages: MailPage[] = [];
   let { before } = query;
-  for (let remaining = limit; remaining > 0; remaining -= ROWS_MAX) {
+  for (let remaining = limit; remaining > 0 && pages.length < SEARCHES_MAX; ) {
     const page = await traces.search({ ...request, before, limit: Math.min(remaining, ROWS_MAX) });
     pages.push(page);
+    remaining -= page.rows.length + (page.rejections?.length ?? 0);
     before = page.next;
     if (before === null || Date.now() > endMs) break;
   }
   const rows = pages.flatMap((page) => page.rows);
   return {
     rows: order.endsWith('atMs') ? rows : sortedRows(rows, order),
+    ...(query.rejected && { rejections: pages.flatMap(({ rejections = [] }) => rejections) }),
     next: before,
+    ...(before !== null && { stoppedAtMs: timeOfTimeKey(before) }),
     silent: mergeUnreachable(pages.flatMap(({ silent }) => silent)),
   };
 }
@@ -81,6 +91,11 @@ export const messagesRouter = router({
       }),
     )
     .query(({ ctx, input }) => listMessages(ctx.trace, input)),
+
+  /** For queue or quarantine IDs. A mutation only because the list is too long for a URL. */
+  summaries: readMessages
+    .input(z.strictObject({ ids: z.array(z.string().min(1).max(ID_CHARS_MAX)).max(ROWS_MAX) }))
+    .mutation(({ ctx, input }) => ctx.trace.summaries(input.ids)),
 
   flow: read({
     access: 'mails',

@@ -4,8 +4,9 @@
  * The index is a separate, disposable LevelDB. It is rebuilt from the journals if it is missing or has another FORMAT.
  * New lines are ingested every FOLLOW_MS and before each query, so results are never older than the journals.
  *
- * Keys: `mail!<id>` → parts; `time!<time key>`; `term!<field>!<value>` NUL `<time key>` for each term of trace-terms.ts;
- * `tail!<journal>` → checkpoint, written in the same batch as the data it covers.
+ * Keys: `mail!<id>` → parts; `time!<time key>`; `term!<field>!<value>` NUL `<time key>` for each term of message-terms.ts;
+ * `tail!<journal>` → checkpoint, written in the same batch as the data it covers; and those of address-list.ts and
+ * rejection-index.ts.
  */
 
 import { mkdirSync } from 'node:fs';
@@ -17,15 +18,26 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import { isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
+import { addressKey, forgetUnused } from './address-list.ts';
 import { formatTimeKey, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
+import { termsOf } from './message-terms.ts';
+import {
+  ingestRejections,
+  pruneRejections,
+  type RejectionMatches,
+  searchRejections,
+} from './rejection-index.ts';
+import { canFindRejections } from './rejections.ts';
 import { countRuleHits, type RuleHitCount } from './rule-hits.ts';
 import { withRecords } from './trace-parts.ts';
-import type { Store } from './trace-postings.ts';
+import { directionOf, type Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord } from './trace-records.ts';
-import { searchTraces, type TraceMatches, type TraceSearch, termPrefix } from './trace-search.ts';
-import { termsOf } from './trace-terms.ts';
+import { searchTraces, type TraceMatches, type TraceSearch } from './trace-search.ts';
+import { termPrefix } from './trace-terms.ts';
 
 const FORMAT = '3'; // Version of the key layout.
+const FORMAT_WITH_FEWER_TERMS = '2';
+const REINDEX_BATCH_SIZE = 256;
 const FOLLOW_MS = 2_000; // Only keeps the backlog small for the next query.
 const PRUNE_ROWS_MAX = 20_000; // Per iterator, because LevelDB retains deleted data while one is open.
 const PRUNE_EVERY_MS = 3_600_000;
@@ -36,7 +48,7 @@ export interface KnownParts {
 }
 
 export interface TraceIndex {
-  find(request: TraceSearch): Promise<TraceMatches>;
+  find(request: TraceSearch): Promise<TraceMatches & RejectionMatches>;
   /** The local records of these messages. Unknown messages are omitted. */
   parts(spoolIds: readonly string[]): Promise<readonly KnownParts[]>;
   ruleHits(sinceMs: number): Promise<RuleHitCount[]>;
@@ -55,6 +67,10 @@ function indexKeys(parts: MailParts, spoolId: string): string[] {
   return [`time!${timeKey}`, ...[...termsOf(parts)].map((term) => termPrefix(term) + timeKey)];
 }
 
+/** These keys are shared between messages, so they are not deleted along with one. */
+const addressKeysOf = (keys: readonly string[]): Set<string> =>
+  new Set(keys.flatMap((key) => addressKey(key.slice('term!'.length, key.indexOf('\u0000'))) ?? []));
+
 export async function openTraceIndex(
   folders: TraceFolders,
   log: Log,
@@ -63,7 +79,8 @@ export async function openTraceIndex(
   mkdirSync(folders.index, { recursive: true, mode: FOLDER_MODE });
   const store: Store = new ClassicLevel(folders.index);
   await store.open();
-  if ((await store.get('format')) !== FORMAT) {
+  const format = await store.get('format');
+  if (format !== FORMAT && format !== FORMAT_WITH_FEWER_TERMS) {
     await store.clear();
     await store.put('format', FORMAT);
   }
@@ -81,7 +98,8 @@ export async function openTraceIndex(
     catchUp().catch((error: Error) => log.error({ error: error.message }, 'trace journals cannot be read'));
   }, FOLLOW_MS);
   const pruning = setInterval(() => {
-    prune(store, Date.now() - keptDays * DAY_MS).catch((error: Error) =>
+    const beforeMs = Date.now() - keptDays * DAY_MS;
+    Promise.all([prune(store, beforeMs), pruneRejections(store, beforeMs)]).catch((error: Error) =>
       log.error({ error: error.message }, 'trace index cannot be pruned'),
     );
   }, PRUNE_EVERY_MS);
@@ -91,7 +109,7 @@ export async function openTraceIndex(
   return {
     async find(request) {
       await catchUp();
-      return searchTraces(store, request);
+      return search(store, request);
     },
     async parts(spoolIds) {
       await catchUp();
@@ -113,8 +131,38 @@ export async function openTraceIndex(
   };
 }
 
+/** The page is complete up to the nearer of the two cursors; the caller drops what lies beyond it. */
+async function search(store: Store, request: TraceSearch): Promise<TraceMatches & RejectionMatches> {
+  const [accepted, rejected] = await Promise.all([
+    request.rejected === 'only' ? null : searchTraces(store, request),
+    request.rejected && canFindRejections(request) ? searchRejections(store, request) : null,
+  ]);
+  const [next = null] = [accepted, rejected]
+    .flatMap((page) => page?.next ?? [])
+    .sort(directionOf(request).compare);
+  return { moments: accepted?.moments ?? [], rejections: rejected?.rejections ?? [], next };
+}
+
+/** Derives the terms again from the stored messages. A rebuild would lose those that the journals no longer have. */
+async function reindex(store: Store): Promise<void> {
+  await store.clear({ gt: 'term!state!', lt: 'term!state!\uffff' });
+  for (let after = 'mail!'; ; ) {
+    const entries = await store.iterator({ gt: after, lt: 'mail!\uffff', limit: REINDEX_BATCH_SIZE }).all();
+    const last = entries.at(-1);
+    if (!last) return store.put('format', FORMAT);
+    const keys = entries.flatMap(([key, parts]) => indexKeys(JSON.parse(parts), key.slice('mail!'.length)));
+    await writeAll(
+      store,
+      [...keys, ...addressKeysOf(keys)].map((key) => ({ type: 'put', key, value: '' })),
+    );
+    after = last[0];
+  }
+}
+
 /** Reads all journals in step, chunk by chunk, so that the records of one message become one write. */
 async function ingest(store: Store, folder: string): Promise<void> {
+  if ((await store.get('format')) !== FORMAT) await reindex(store);
+  await ingestRejections(store, folder);
   const tails = await Promise.all(
     JOURNALS.map(async (journal) => {
       const stored = await store.get(`tail!${journal}`);
@@ -161,7 +209,8 @@ async function writesOf(store: Store, records: readonly TraceRecord[]): Promise<
     const keys = new Set(indexKeys(parts, id));
     const oldKeys = new Set(old ? indexKeys(old, id) : []);
     for (const key of oldKeys) if (!keys.has(key)) writes.push({ type: 'del', key });
-    for (const key of keys) if (!oldKeys.has(key)) writes.push({ type: 'put', key, value: '' });
+    const added = [...keys.difference(oldKeys)];
+    for (const key of [...added, ...addressKeysOf(added)]) writes.push({ type: 'put', key, value: '' });
     writes.push({ type: 'put', key: `mail!${id}`, value: JSON.stringify(parts) });
   }
   return writes;
@@ -170,12 +219,15 @@ async function writesOf(store: Store, records: readonly TraceRecord[]): Promise<
 async function prune(store: Store, beforeMs: number): Promise<void> {
   const end = `time!${formatTimeKey(beforeMs)}`;
   let rows = 0;
+  const addresses = new Set<string>();
   for await (const key of store.keys({ gt: 'time!', lt: end, limit: PRUNE_ROWS_MAX })) {
     rows += 1;
     const id = spoolIdOfTimeKey(key.slice('time!'.length));
     const stored = await store.get(`mail!${id}`);
     const keys = stored === undefined ? [key] : [key, ...indexKeys(JSON.parse(stored) as MailParts, id)];
     await store.batch([...keys, `mail!${id}`].map((k) => ({ type: 'del' as const, key: k })));
+    for (const address of addressKeysOf(keys)) addresses.add(address);
   }
+  await forgetUnused(store, addresses);
   if (rows === PRUNE_ROWS_MAX) await prune(store, beforeMs);
 }

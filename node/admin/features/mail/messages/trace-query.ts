@@ -12,7 +12,9 @@ import type { TriedMails } from '#node/admin/features/policy/records/try-draft.t
 import { INACTIVE_MAX, inactiveSummarySchema } from '#node/pki/validation/inactive-certificates.ts';
 import { AUTHORITIES_MAX, seenSchema } from '#node/pki/validation/untrusted-authorities.ts';
 import { flowQuerySchema, flowStepsSchema } from './flow-steps.ts';
-import { MAIL_STATES } from './message-status.ts';
+import { MAIL_STATES, MESSAGE_STATUSES } from './message-status.ts';
+import { DIRECTIONS, ENCRYPTION_FILTERS } from './message-summary.ts';
+import { rejectionSchema } from './rejections.ts';
 import { ruleHitCountSchema } from './rule-hits.ts';
 import { mailPartsSchema } from './trace-records.ts';
 import { PROTECTION_FILTERS } from './trace-terms.ts';
@@ -31,6 +33,14 @@ export const traceFilters = {
   rule: z.string().max(TEXT_CHARS_MAX).optional(),
   left: z.enum(PROTECTION_FILTERS).optional(),
   server: z.string().max(TEXT_CHARS_MAX).optional(),
+  /** The sender or a recipient: exactly this address or `@domain`. */
+  address: z.string().max(TEXT_CHARS_MAX).optional(),
+  /** The status of the message or of one of its recipients. */
+  status: z.enum(MESSAGE_STATUSES).optional(),
+  direction: z.enum(DIRECTIONS).optional(),
+  encryption: z.enum(ENCRYPTION_FILTERS).optional(),
+  /** Also, or only, list SMTP rejections. */
+  rejected: z.enum(['include', 'only']).optional(),
   sinceMs: z.number().int().nonnegative().optional(),
   untilMs: z.number().int().nonnegative().optional(),
 };
@@ -44,6 +54,7 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
     before: z.string().max(200).nullable(),
     /** Gateways running an earlier version do not respond to this, so their replicas are used instead. */
     isOldestFirst: z.literal(true).optional(),
+    matchesAnyPart: z.literal(true).optional(),
     limit: z.number().int().min(1).max(ROWS_MAX),
   }),
   z.strictObject({ ask: z.literal('parts'), spoolIds: z.array(spoolId).max(ROWS_MAX) }),
@@ -76,6 +87,7 @@ const sourceSchema = z.object({
   of: z.string().max(80).nullable(),
   /** For `find`: the time keys of the matching messages. */
   moments: z.array(timeKey).max(ROWS_MAX).default([]),
+  rejections: z.array(rejectionSchema).max(ROWS_MAX).readonly().optional(),
   next: z.string().max(200).nullable().default(null),
   /** For `parts`. */
   mails: z

@@ -10,7 +10,7 @@ import type { Verdict } from '#domain/mail/verdict.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { JournalName } from '#node/storage/trace/journal.ts';
 
-/** From `receive`: a message accepted with 250 (receive/transaction.ts). Rejected messages have no trace. */
+/** From `receive`: a message accepted with 250 (receive/transaction.ts). For rejected ones, see rejections.ts. */
 const receivedSchema = z.looseObject({
   event: z.literal('received'),
   spoolId: z.string(),

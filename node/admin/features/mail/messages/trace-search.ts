@@ -2,12 +2,15 @@
  * Runs one search against the trace index. Each filter and each word yields a posting list (trace-postings.ts), and a
  * message matches if it is in all of them.
  *
- * A word is an ID, address, domain, Message-ID or server, or a prefix of one. A prefix with too many matches yields no
- * list; the messages that pass the other filters are then scanned one by one.
+ * A word is an ID, address, domain, Message-ID or server, a prefix of one, or optionally any part of an address. A word
+ * with too many matches yields no list; the messages that pass the other filters are then scanned one by one.
  */
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
+import { addressesContaining, isKnownTerm } from './address-list.ts';
 import { formatTimeKey, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
-import type { MailState } from './message-status.ts';
+import type { MailState, MessageStatus } from './message-status.ts';
+import type { EncryptionFilter, MessageDirection } from './message-summary.ts';
+import { termsOf } from './message-terms.ts';
 import {
   type Direction,
   directionOf,
@@ -21,11 +24,12 @@ import {
 import type { MailParts } from './trace-records.ts';
 import {
   bareMessageId,
+  normaliseValue,
   type ProtectionFilter,
   protectionTerms,
   type TermField,
   termOf,
-  termsOf,
+  termPrefix,
   WORD_FIELDS,
 } from './trace-terms.ts';
 
@@ -48,6 +52,16 @@ export interface TraceSearch {
   readonly left?: ProtectionFilter | undefined;
   /** The next hop's name or address, or a prefix. */
   readonly server?: string | undefined;
+  /** The sender or a recipient: exactly this address or `@domain`. */
+  readonly address?: string | undefined;
+  /** The status of the message or of one of its recipients. */
+  readonly status?: MessageStatus | undefined;
+  readonly direction?: MessageDirection | undefined;
+  readonly encryption?: EncryptionFilter | undefined;
+  /** Words, `from` and `to` also match inside an address. */
+  readonly matchesAnyPart?: true | undefined;
+  /** Whether SMTP rejections are searched as well as, or instead of, accepted messages. */
+  readonly rejected?: 'include' | 'only' | undefined;
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
 }
@@ -63,13 +77,12 @@ const SCAN_BATCH_SIZE = 64;
 const STEPS_PER_READ = 8; // Reading one message costs as much as this many seeks.
 const TERMS_MAX = 40; // Distinct terms per prefix that are read in parallel.
 const PREFIX_KEYS_MAX = 4_000; // For a prefix with more terms than that: keys that are sorted in memory.
+const ADDRESSES_MAX = 1_000; // For part of an address: posting lists that are read one after another.
 const IDS_MAX = 2_000; // Messages read at once for an ID prefix.
 const WORDS_MAX = 8;
 const MAX_TIME_KEY = 'g'; // Sorts after every hex digit.
 /** The gateway, its epoch and the start of the unique part (node/storage/spool/spool-id.ts). */
 const ID_PREFIX = /^[a-z0-9][a-z0-9-]*\.\d+\.[0-9A-Z]+$/;
-
-export const termPrefix = (term: string): string => `term!${term}\u0000`;
 
 /** `postings` is null if the prefix has too many matches, in which case each message is checked with `fits`. */
 interface Filter {
@@ -80,7 +93,14 @@ interface Filter {
 interface SearchContext {
   readonly store: Store;
   readonly direction: Direction;
+  readonly matchesAnyPart: boolean;
 }
+
+/** The time keys that enclose the search's time range. */
+export const timeBounds = ({ sinceMs, untilMs }: TraceSearch): { oldest: string; newest: string } => ({
+  oldest: sinceMs === undefined ? '' : formatTimeKey(sinceMs),
+  newest: untilMs === undefined ? MAX_TIME_KEY : formatTimeKey(untilMs + 1),
+});
 
 /** Whether a time key is within the search's time range. */
 export const isInTimeRange = ({ sinceMs, untilMs }: TraceSearch, timeKey: string): boolean =>
@@ -93,34 +113,65 @@ const fieldCriteria = (request: TraceSearch): [TermField, string][] =>
     .map((field): [TermField, string] => [field, request[field]?.trim() ?? ''])
     .filter(([, text]) => text !== '');
 
+/** For each criterion that is matched exactly, the terms of which a message must have one. */
+function exactCriteria(request: TraceSearch): string[][] {
+  const address = request.address?.trim();
+  return [
+    ...(['state', 'status', 'direction', 'encryption'] as const).flatMap((field) => {
+      const value = request[field];
+      return value ? [[termOf(field, value)]] : [];
+    }),
+    ...(request.left ? [protectionTerms(request.left)] : []),
+    ...(address ? [[termOf('from', address), termOf('to', address)]] : []),
+  ];
+}
+
+const isAddressField = (field: TermField): boolean => field === 'from' || field === 'to';
+
+const prefixesOf = (fields: readonly TermField[], text: string): string[] =>
+  fields.flatMap((field) =>
+    (text.includes('@') ? [text] : [text, `@${text}`]).map((item) => termOf(field, item)),
+  );
+
+/** Returns a function that says whether a text finds any of a message's terms. */
+function textMatcher(fields: readonly TermField[], text: string, matchesAnyPart = false) {
+  const prefixes = prefixesOf(fields, text);
+  const searched = matchesAnyPart ? fields.filter(isAddressField).map((field) => termOf(field, '')) : [];
+  const part = normaliseValue(text);
+  return (terms: ReadonlySet<string>): boolean =>
+    [...terms].some(
+      (term) =>
+        prefixes.some((prefix) => term.startsWith(prefix)) ||
+        searched.some((field) => term.startsWith(field) && term.includes(part, field.length)),
+    );
+}
+
 /** Whether a search matches a message with these terms and this ID. */
 export function matchesSearch(request: TraceSearch, spoolId: string, terms: ReadonlySet<string>): boolean {
-  const { state, left: protection, search } = request;
-  const hasPrefix = (fields: readonly TermField[], text: string): boolean => {
-    const prefixes = fields.flatMap((field) => [text, `@${text}`].map((item) => termOf(field, item)));
-    return [...terms].some((term) => prefixes.some((item) => term.startsWith(item)));
-  };
+  const { search, matchesAnyPart } = request;
   return (
-    (state === null || terms.has(termOf('state', state))) &&
-    (!protection || protectionTerms(protection).some((term) => terms.has(term))) &&
-    fieldCriteria(request).every(([field, text]) => hasPrefix([field], text)) &&
-    wordsIn(search).every(
-      (word) => spoolId.startsWith(spoolIdIn(word) ?? word) || hasPrefix(WORD_FIELDS, word),
+    exactCriteria(request).every((any) => any.some((term) => terms.has(term))) &&
+    fieldCriteria(request).every(([field, text]) => textMatcher([field], text, matchesAnyPart)(terms)) &&
+    searchWords(search).every(
+      (word) =>
+        spoolId.startsWith(spoolIdIn(word) ?? word) || textMatcher(WORD_FIELDS, word, matchesAnyPart)(terms),
     )
   );
 }
 
 export async function searchTraces(store: Store, request: TraceSearch): Promise<TraceMatches> {
   const direction = directionOf(request);
-  const filters = await filtersOf({ store, direction }, request);
-  const { before, limit, sinceMs, untilMs } = request;
-  const until = untilMs === undefined ? MAX_TIME_KEY : formatTimeKey(untilMs + 1);
-  const oldest = sinceMs === undefined ? '' : formatTimeKey(sinceMs);
+  const filters = await filtersOf(
+    { store, direction, matchesAnyPart: request.matchesAnyPart ?? false },
+    request,
+  );
+  const { before, limit } = request;
+  const { oldest, newest } = timeBounds(request);
   const lists = filters.flatMap(({ postings }) => postings ?? []);
   const scanned = filters.filter(({ postings }) => postings === null);
   const all = lists.length > 0 ? lists : [storedPostings(store, 'time!', direction)];
   const steps = { left: STEPS_MAX };
-  const rangeStart = request.isOldestFirst ? oldest : until;
+  const rangeStart = request.isOldestFirst ? oldest : newest;
   const start = before !== null && direction.compare(before, rangeStart) > 0 ? before : rangeStart;
   const moments: string[] = [];
   let batch: string[] = [];
@@ -163,20 +214,16 @@ async function filterTimeKeys(
 }
 
 async function filtersOf(context: SearchContext, request: TraceSearch): Promise<Filter[]> {
-  const { state, left: protection } = request;
-  const filters: Filter[] = [];
-  if (state !== null) filters.push(exactFilter(context, [termOf('state', state)]));
-  if (protection) filters.push(exactFilter(context, protectionTerms(protection)));
-  for (const [field, text] of fieldCriteria(request))
-    filters.push(await prefixFilter(context, [field], text));
-  for (const word of wordsIn(request.search)) {
-    filters.push((await idFilter(context, word)) ?? (await prefixFilter(context, WORD_FIELDS, word)));
+  const filters = exactCriteria(request).map((terms) => exactFilter(context, terms));
+  for (const [field, text] of fieldCriteria(request)) filters.push(await textFilter(context, [field], text));
+  for (const word of searchWords(request.search)) {
+    filters.push((await idFilter(context, word)) ?? (await textFilter(context, WORD_FIELDS, word)));
   }
   return filters;
 }
 
 /** Accepts pasted forms such as `Message-ID: <…>` and `Ann <ann@example.org>`. */
-function wordsIn(search: string): string[] {
+export function searchWords(search: string): string[] {
   return search
     .replace(/\bmessage-id:/i, ' ')
     .split(/\s+/)
@@ -195,33 +242,36 @@ function exactFilter({ store, direction }: SearchContext, terms: readonly string
   };
 }
 
-/** Exact terms take precedence, so that a complete address is not treated as a prefix of another. */
-async function prefixFilter(
+/** Exact terms take precedence, so that a complete address is not treated as part of another. */
+async function textFilter(
   context: SearchContext,
   fields: readonly TermField[],
   text: string,
 ): Promise<Filter> {
-  const { store, direction } = context;
-  const texts = text.includes('@') ? [text] : [text, `@${text}`];
-  const prefixes = fields.flatMap((field) => texts.map((item) => termOf(field, item)));
-  const exactTerms: string[] = [];
-  for (const term of prefixes) if (await isKnown(store, term)) exactTerms.push(term);
-  if (exactTerms.length > 0) return exactFilter(context, exactTerms);
-  const matches = (found: ReadonlySet<string>): boolean =>
-    [...found].some((item) => prefixes.some((term) => item.startsWith(term)));
-  const terms = await termsWithPrefix(store, prefixes);
-  if (terms !== null) return { ...exactFilter(context, terms), fits: matches };
-  const moments: string[] = [];
-  for (const term of prefixes) {
-    const range = {
-      gte: `term!${term}`,
-      lt: `term!${term}\uffff`,
-      limit: PREFIX_KEYS_MAX - moments.length + 1,
-    };
-    for (const key of await store.keys(range).all()) moments.push(key.slice(key.indexOf('\u0000') + 1));
-    if (moments.length > PREFIX_KEYS_MAX) return { postings: null, fits: matches };
+  const { store, direction, matchesAnyPart } = context;
+  const addressFields = matchesAnyPart ? fields.filter(isAddressField) : [];
+  const prefixes = prefixesOf(fields, text);
+  // A word such as `winter` may be a server's complete name, and still be meant as part of an address.
+  if (addressFields.length === 0 || text.includes('@')) {
+    const exactTerms: string[] = [];
+    for (const term of prefixes) if (await isKnownTerm(store, term)) exactTerms.push(term);
+    if (exactTerms.length > 0) return exactFilter(context, exactTerms);
   }
-  return { postings: inMemoryPostings(moments, direction), fits: matches };
+  const fits = textMatcher(fields, text, matchesAnyPart);
+  const addresses =
+    addressFields.length === 0 ? [] : await addressesContaining(store, normaliseValue(text), ADDRESSES_MAX);
+  if (addresses === null) return { postings: null, fits };
+  const addressTerms = addressFields.flatMap((field) => addresses.map((address) => termOf(field, address)));
+  const terms = await termsWithPrefix(store, prefixes);
+  if (terms !== null && addresses.length <= TERMS_MAX)
+    return { ...exactFilter(context, [...new Set([...terms, ...addressTerms])]), fits };
+  const moments: string[] = [];
+  for (const start of [...prefixes.map((prefix) => `term!${prefix}`), ...addressTerms.map(termPrefix)]) {
+    const range = { gte: start, lt: `${start}\uffff`, limit: PREFIX_KEYS_MAX - moments.length + 1 };
+    for (const key of await store.keys(range).all()) moments.push(key.slice(key.indexOf('\u0000') + 1));
+    if (moments.length > PREFIX_KEYS_MAX) return { postings: null, fits };
+  }
+  return { postings: inMemoryPostings(moments, direction), fits };
 }
 
 /** The distinct terms with these prefixes, or null if there are too many to read in parallel. */
@@ -241,12 +291,6 @@ async function termsWithPrefix(store: Store, prefixes: readonly string[]): Promi
     }
   }
   return terms;
-}
-
-async function isKnown(store: Store, term: string): Promise<boolean> {
-  const prefix = termPrefix(term);
-  const [first] = await store.keys({ gt: prefix, lt: `${prefix}\uffff`, limit: 1 }).all();
-  return first !== undefined;
 }
 
 /** Matches a message ID, a derived ID or an ID prefix. Returns null if the word is none of these. */

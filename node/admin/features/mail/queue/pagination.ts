@@ -12,15 +12,19 @@ export const CURSOR_CHARS_MAX = 500; // Text, time and the longest ID.
 /** `field` is the row field to sort by. */
 export type CursorOf<Row> = (row: Row, field: string) => string;
 
+const sortable = (number: number): string => String(Math.floor(number)).padStart(TIME_DIGITS, '0');
+
 function buildCursor(text: string | undefined, atMs: number, id: string): string {
   const first = text === undefined ? '' : text.toLowerCase().slice(0, TEXT_CHARS).toWellFormed();
-  return `${first} ${String(Math.floor(atMs)).padStart(TIME_DIGITS, '0')} ${id}`;
+  return `${first} ${sortable(atMs)} ${id}`;
 }
 
-export const queuedCursor: CursorOf<QueuedRow> = (
-  { sender, waiting, lastAnswer, queuedAtMs, queueId },
-  field,
-) => buildCursor({ sender, recipients: waiting[0], lastAnswer }[field], queuedAtMs, queueId);
+export const queuedCursor: CursorOf<QueuedRow> = (row, field) => {
+  const { sender, waiting, lastAnswer, attempts, nextAttemptMs, queuedAtMs, queueId } = row;
+  const number = field === 'attempts' ? attempts : field === 'nextAttemptMs' ? nextAttemptMs : null;
+  const text = number === null ? { sender, recipients: waiting[0], lastAnswer }[field] : sortable(number);
+  return buildCursor(text, queuedAtMs, queueId);
+};
 
 export const heldCursor: CursorOf<HeldRow> = (
   { sender, recipients, rule, reason, heldAtMs, holdId },

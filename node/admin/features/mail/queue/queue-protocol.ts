@@ -53,7 +53,7 @@ export const queuedQuerySchema = z.strictObject({
   sender: text.default(''),
   state: z.enum(['waiting', 'stopped']).nullable().default(null),
   ...page,
-  order: orderInput('queuedAtMs', 'sender', 'recipients', 'lastAnswer'),
+  order: orderInput('queuedAtMs', 'sender', 'recipients', 'lastAnswer', 'attempts', 'nextAttemptMs'),
   isHereOnly: z.boolean().optional(),
 });
 

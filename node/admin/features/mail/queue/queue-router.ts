@@ -16,7 +16,7 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 import { heldQuerySchema, queuedQuerySchema, waitingId } from './queue-protocol.ts';
-import { DOMAIN_ACTIONS, HELD_ACTIONS, type QueuedAction } from './queue-types.ts';
+import { DOMAIN_ACTIONS, HELD_ACTIONS, QUEUED_ACTIONS, type QueuedAction } from './queue-types.ts';
 
 const BULK_IDS_MAX = 500; // Messages per request; each is recorded separately.
 const TEXT_CHARS_MAX = 300; // A sentence for the sender.
@@ -37,12 +37,19 @@ const digestSettings = z.strictObject({
   to: z.array(mailAddress).min(1).max(20),
 });
 
-const domainCommand = z.strictObject({
-  act: z.enum(DOMAIN_ACTIONS),
-  domain: queueDomain,
-  reason,
-  text: line(TEXT_CHARS_MAX).default(''),
-});
+/** A reason is required for skipping a rule, and for what cannot be undone. */
+const isExplained = ({ act, reason: why }: { act: string; reason: string }): boolean =>
+  ['release', 'retry', 'stop', 'resume'].includes(act) || reason.safeParse(why).success;
+const NEEDS_REASON = { path: ['reason'], message: 'enter a reason of at least 3 characters' };
+
+const domainCommand = z
+  .strictObject({
+    act: z.enum(DOMAIN_ACTIONS),
+    domain: queueDomain,
+    reason: optionalReason,
+    text: line(TEXT_CHARS_MAX).default(''),
+  })
+  .refine(isExplained, NEEDS_REASON);
 
 const actOnQueued = (act: QueuedAction) =>
   change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
@@ -84,6 +91,21 @@ export const queueRouter = router({
     }),
   stop: actOnQueued('stop'),
   remove: actOnQueued('remove'),
+  /** Applies an action to several queued messages and returns the result for each. */
+  actOnQueued: change({ access: 'queue', scope: 'gateway', discloses: 'nothing' })
+    .input(
+      z
+        .strictObject({
+          act: z.enum(QUEUED_ACTIONS),
+          queueIds: z.array(waitingId).min(1).max(BULK_IDS_MAX),
+          reason: optionalReason,
+          text: line(TEXT_CHARS_MAX).default(''),
+        })
+        .refine(isExplained, NEEDS_REASON),
+    )
+    .mutation(({ ctx, input: { act, queueIds, reason: why, text } }) =>
+      ctx.services.queue.actOnMany({ act, ids: queueIds, text }, actorOf(ctx, why)),
+    ),
   held: read({ access: 'queue', scope: 'organisation', past: false, discloses: 'nothing' }).query(({ ctx }) =>
     ctx.services.queue.held(),
   ),
@@ -133,10 +155,10 @@ export const queueRouter = router({
           reason: optionalReason,
           text: line(TEXT_CHARS_MAX).default(''),
         })
-        .refine(
-          ({ act, holdIds, reason: why }) => why !== '' || (act === 'release' && holdIds.length === 1),
-          { path: ['reason'], message: 'say why' },
-        ),
+        .refine(({ act, reason: why }) => why !== '' || act === 'release', {
+          path: ['reason'],
+          message: 'say why',
+        }),
     )
     .mutation(({ ctx, input: { act, holdIds, reason: why, text } }) =>
       ctx.services.queue.actOnMany({ act, ids: holdIds, text }, actorOf(ctx, why)),

@@ -67,6 +67,8 @@ export interface DomainQueue {
   readonly mails: number;
   readonly stopped: number;
   readonly oldestMs: number;
+  /** How many are younger than 1, 4 and 24 hours, and older; each counts once. Absent if a gateway of an earlier version has any. */
+  readonly ages?: readonly number[] | undefined;
   /** The most recent server reply to one of these messages. */
   readonly lastAnswer: string;
 }

@@ -1,5 +1,6 @@
 /** Lists, filters and counts by domain the messages in the outgoing queue. */
 
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { matches } from '#node/admin/server/api/service-deps.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -17,6 +18,8 @@ import type {
 
 const DOMAINS_MAX = 1_000; // Those with the most messages; a search finds the rest.
 const LEGACY_DOMAINS_MAX = 200; // Earlier versions truncate the list here without saying so.
+
+const AGE_LIMITS_HOURS = [1, 4, 24, Infinity];
 
 export const NO_QUEUE_FILTERS: QueuedQuery = { search: '', domain: '', sender: '', state: null, limit: 1 };
 
@@ -94,8 +97,9 @@ export function queuedList(
   const { search, domain, sender, state: wanted } = query;
   const isSelected = domain === '' ? () => true : inDomain(domain);
   const words = search.split(/\s+/).filter(Boolean);
-  const domains = new Map<string, { -readonly [K in keyof DomainQueue]: DomainQueue[K] }>();
+  const domains = new Map<string, DomainQueue>();
   const rows: QueuedRow[] = [];
+  const nowMs = Date.now();
   for (const state of withSpooled(described, spooled)) {
     if (wanted !== null && state.held !== (wanted === 'stopped')) continue;
     const waiting = pendingRecipients(state);
@@ -105,16 +109,13 @@ export function queuedList(
     const { queueId, lastAnswer } = state;
     if (!words.every((word) => matches(word, queueId, state.sender ?? '', lastAnswer, ...waiting))) continue;
     rows.push(queueRow(state));
+    const { queuedAtMs: oldestMs, held } = state;
+    const age = AGE_LIMITS_HOURS.findIndex((hours) => nowMs - oldestMs < hours * HOUR_MS);
+    const ages = AGE_LIMITS_HOURS.map((_, index) => Number(index === age));
     for (const item of selectedDomains) {
+      const one = { domain: item, mails: 1, stopped: Number(held), oldestMs, ages, lastAnswer };
       const known = domains.get(item);
-      if (known === undefined) {
-        const { queuedAtMs: oldestMs, held } = state; // Messages are sorted oldest first.
-        domains.set(item, { domain: item, mails: 1, stopped: Number(held), oldestMs, lastAnswer });
-        continue;
-      }
-      known.mails += 1;
-      known.stopped += Number(state.held);
-      known.lastAnswer = lastAnswer || known.lastAnswer;
+      domains.set(item, known ? mergeDomains(one, known) : one); // Messages are sorted oldest first.
     }
   }
   return {
@@ -162,5 +163,6 @@ const mergeDomains = (a: DomainQueue, b: DomainQueue): DomainQueue => ({
   mails: a.mails + b.mails,
   stopped: a.stopped + b.stopped,
   oldestMs: Math.min(a.oldestMs, b.oldestMs),
+  ages: b.ages && a.ages?.map((count, index) => count + (b.ages?.[index] ?? 0)),
   lastAnswer: a.lastAnswer || b.lastAnswer,
 });

@@ -26,6 +26,7 @@ describe('webmail administration', () => {
     real = await realParts();
     const traces = {
       search: async () => ({ rows: [], next: null, silent: [] }),
+      summaries: async () => [],
       flow: async () => ({ stepMs: 0, rows: [], silent: [] }),
       get: async () => ({ mail: null, silent: [] }),
     };

@@ -1,0 +1,189 @@
+/** The table of message tracking. The gateways return its rows a page at a time, each with the cursor of the next. */
+import { Group, Stack } from '@mantine/core';
+import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
+import { type ReactNode, useRef, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import type { QuarantineList } from '../../api/types.ts';
+import { RowButton } from '../../components/buttons.tsx';
+import { ExportButton } from '../../components/export-button.tsx';
+import { fetchByCursor, type PartialRows } from '../../components/list-view.ts';
+import { Notice } from '../../components/notice.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { Table, type TableProps } from '../../components/table.tsx';
+import { Hint } from '../../components/text.tsx';
+import { describeRow, type TrackedMessage } from './message-columns.tsx';
+import { useTrackingUrl } from './message-filters.tsx';
+
+const REFRESH_MS = 10_000;
+const PAGE_ROWS = 100; // Bulk actions apply to one page at a time.
+const EXPORT_BATCH_ROWS = 1_000; // The most that one search returns.
+const EXPORT_BATCHES_MAX = 20; // Limits the wait for one file. More rows are split into several files.
+
+/** Something that the rows leave out. */
+export interface Gap {
+  readonly title: string;
+  readonly text: string;
+  /** The export file is complete in spite of it. */
+  readonly isHarmless?: boolean;
+}
+
+export interface CursorPage<Row> {
+  readonly rows: readonly Row[];
+  readonly next: string | null;
+  /** The number of matches on all pages. A search of the traces does not know it. */
+  readonly total?: number;
+  readonly gaps: readonly Gap[];
+}
+
+/** `silent` lists unreachable gateways, and `partial` those that returned only some rows. */
+export const gatewayGaps = (
+  { silent, partial }: Pick<QuarantineList, 'silent' | 'partial'>,
+  t: TFunction,
+): Gap[] => [
+  ...silent.map((name) => ({
+    title: t('mails.silent.title', { name }),
+    text: t('mails.silent.untilTakeover'),
+  })),
+  ...partial.map((name) => ({ title: t('mails.partial.title', { name }), text: t('mails.partial.text') })),
+];
+
+/** `key` is the query key, including all filters. When it changes, the table returns to the first page. */
+export function useCursorPages<Page extends CursorPage<unknown>>(
+  key: readonly unknown[],
+  fetchPage: (page: { after: string | null; limit: number }) => Promise<Page>,
+  limit = PAGE_ROWS,
+) {
+  const { i18n } = useTranslation();
+  const filterKey = JSON.stringify(key);
+  const [paging, setPaging] = useState({ filterKey, cursors: [] as readonly string[] });
+  const setCursors = (cursors: readonly string[]): void => setPaging({ filterKey, cursors });
+  const cursors = paging.filterKey === filterKey ? paging.cursors : [];
+  const after = cursors.at(-1) ?? null;
+  const query = useQuery({
+    queryKey: [...key, after, i18n.language],
+    queryFn: () => fetchPage({ after, limit }),
+    placeholderData: keepPreviousData,
+    staleTime: 0, // A previous page may have lost its messages in the meantime.
+    // A large page, or a search that ran out of time, is too costly to repeat.
+    refetchInterval: ({ state: { data } }) =>
+      limit <= PAGE_ROWS && !(data?.next && data.rows.length < limit) && REFRESH_MS,
+  });
+  if (paging.filterKey !== filterKey) setCursors([]);
+  // Go back a page if all messages on the last page have left.
+  else if (
+    after !== null &&
+    !query.isFetching &&
+    query.data?.total !== undefined &&
+    query.data.rows.length === 0
+  )
+    setCursors(cursors.slice(0, -1));
+  return { query, filterKey, fetchPage, cursors, setCursors };
+}
+
+export function GapNotices({ gaps }: { gaps: readonly Gap[] }) {
+  if (gaps.length === 0) return null;
+  return (
+    <Stack gap="xs" px="md" pb="xs">
+      {gaps.map(({ title, text }) => (
+        <Notice key={title} tone="warn" title={title}>
+          {text}
+        </Notice>
+      ))}
+    </Stack>
+  );
+}
+
+interface CursorTableProps<Row> extends Omit<TableProps<Row>, 'rows' | 'onOpen' | 'openKey' | 'rowLabel'> {
+  readonly pages: ReturnType<typeof useCursorPages<CursorPage<Row>>>;
+  readonly order: string | undefined;
+  /** Shown if there are no matches at all. */
+  readonly empty: ReactNode;
+  /** Sorts in the browser, where the gateways cannot. */
+  sort?(rows: readonly Row[]): readonly Row[];
+}
+
+/** Place inside a `<Surface flush>`. */
+export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<Row>) {
+  const { pages, order, empty, sort = (rows) => rows, ...table } = props;
+  const { query, filterKey, fetchPage, cursors, setCursors } = pages;
+  const { t } = useTranslation();
+  const { open, change } = useTrackingUrl();
+  const footer = useRef<HTMLDivElement>(null);
+  const batch = async (after: string | null) => {
+    const page = await fetchPage({ after, limit: EXPORT_BATCH_ROWS });
+    return {
+      ...page,
+      gaps: page.gaps.flatMap(({ title, text, isHarmless }) => (isHarmless ? [] : `${title}. ${text}`)),
+    };
+  };
+  const sorted = ({ rows, rest, ...file }: PartialRows<Row>): PartialRows<Row> => ({
+    ...file,
+    rows: sort(rows),
+    ...(rest && { rest: () => rest().then(sorted) }),
+  });
+  const button = (direction: 'previous' | 'next', to: readonly string[] | null) => (
+    <RowButton
+      disabled={to === null}
+      onClick={() => {
+        if (to === null || query.isPlaceholderData) return;
+        setCursors(to);
+        footer.current?.parentElement?.scrollIntoView();
+      }}
+    >
+      {t(`pager.${direction}`)}
+    </RowButton>
+  );
+  return (
+    <QueryResult query={query}>
+      {({ rows, next, total, gaps }) => {
+        const isLong = next !== null || cursors.length > 0;
+        const count = total ?? (isLong ? undefined : rows.length);
+        const openRow = rows.find((row) => row.id === open);
+        return (
+          <>
+            <GapNotices gaps={gaps} />
+            <div aria-busy={query.isPlaceholderData}>
+              <Table
+                {...table}
+                rows={sort(rows)}
+                rowLabel={(row) => describeRow(row, t)}
+                openKey={openRow && table.rowKey(openRow)}
+                onOpen={(row) => change({ open: row.id }, false)}
+                order={order ?? ''}
+                onOrder={(chosen) => change({ order: chosen || undefined })}
+              />
+            </div>
+            {rows.length === 0 && !isLong ? (
+              empty
+            ) : (
+              <div ref={footer} className="sg-table-bar">
+                <Hint flex="1 1 auto" role="status">
+                  {[
+                    count !== undefined && t('pager.total', { count }),
+                    rows.length === 0 && next === null && t('tracking.noMore'),
+                    isLong && t('pager.page', { page: cursors.length + 1 }),
+                  ]
+                    .filter(Boolean)
+                    .join(' · ')}
+                </Hint>
+                {isLong && (
+                  <Group gap="xs">
+                    {button('previous', cursors.length > 0 ? cursors.slice(0, -1) : null)}
+                    {button('next', next === null ? null : [...cursors, next])}
+                  </Group>
+                )}
+                <ExportButton
+                  key={filterKey}
+                  name={table.name}
+                  columns={table.columns}
+                  rows={() => fetchByCursor(batch, EXPORT_BATCHES_MAX).then(sorted)}
+                />
+              </div>
+            )}
+          </>
+        );
+      }}
+    </QueryResult>
+  );
+}

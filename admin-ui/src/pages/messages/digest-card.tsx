@@ -1,0 +1,83 @@
+/** The settings of the daily quarantine digest: its time and recipients. */
+import { Button, Group, TextInput } from '@mantine/core';
+import { useMutation, useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
+import { StackForm } from '../../components/forms.tsx';
+import { Surface } from '../../components/layout.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { BodyText } from '../../components/text.tsx';
+import { timeZone } from '../../components/time-zone.ts';
+import { toast } from '../../components/toast.tsx';
+import { splitList, useForm } from '../../components/use-form.ts';
+
+const DIGEST_KEY = ['held', 'digest'];
+type Digest = Awaited<ReturnType<typeof api.queue.digest.query>>;
+
+export function DigestCard() {
+  const { t } = useTranslation();
+  const query = useQuery({ queryKey: DIGEST_KEY, queryFn: () => api.queue.digest.query() });
+  return (
+    <Surface title={t('digest.title')}>
+      <QueryResult query={query}>
+        {(digest) => <DigestForm key={JSON.stringify(digest)} digest={digest} />}
+      </QueryResult>
+    </Surface>
+  );
+}
+
+function DigestForm({ digest }: { digest: Digest }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const form = useForm({ time: digest?.time ?? '08:00', to: digest?.to.join(', ') ?? '' });
+  const { time, to } = form.values;
+  const zone = digest?.zone ?? timeZone();
+  const save = useMutation({
+    mutationFn: (settings: Digest) =>
+      api.queue.setDigest.mutate({ settings: settings && { ...settings, to: [...settings.to] } }),
+    onSuccess: async (_, settings) => {
+      toast(t(settings === null ? 'digest.ended' : 'digest.saved'));
+      await invalidate(DIGEST_KEY);
+    },
+  });
+  const addresses = splitList(to);
+  const isReadOnly = !can('queue.setDigest');
+  return (
+    <StackForm onSubmit={form.onSubmit(() => save.mutate({ time, zone, to: addresses }))} gap="sm">
+      <BodyText>{t(digest === null ? 'digest.off' : 'digest.lead')}</BodyText>
+      <Group gap="md" align="flex-end">
+        <TextInput
+          type="time"
+          label={t('digest.time', { zone })}
+          {...form.field('time')}
+          readOnly={isReadOnly}
+          required
+        />
+        <TextInput
+          flex="1 1 260px"
+          label={t('digest.to')}
+          placeholder="postmaster@example.org"
+          {...form.field('to')}
+          readOnly={isReadOnly}
+        />
+      </Group>
+      <ErrorNotice error={save.error} />
+      {!isReadOnly && (
+        <Group gap="sm">
+          <Button type="submit" size="xs" disabled={addresses.length === 0} loading={save.isPending}>
+            {t('digest.save')}
+          </Button>
+          {digest !== null && (
+            <SecondaryButton size="xs" disabled={save.isPending} onClick={() => save.mutate(null)}>
+              {t('digest.end')}
+            </SecondaryButton>
+          )}
+        </Group>
+      )}
+    </StackForm>
+  );
+}

@@ -1,0 +1,178 @@
+/** The buttons and the dialog for acting on quarantined and queued messages: in a row, for a selection or in a trace. */
+import { Button } from '@mantine/core';
+import {
+  IconArrowBackUp,
+  IconPlayerPause,
+  IconPlayerPlay,
+  IconRefresh,
+  IconSend,
+  IconTrash,
+} from '@tabler/icons-react';
+import { useMutation } from '@tanstack/react-query';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { isApiError } from '../../api/client.ts';
+import { invalidate } from '../../api/query-client.ts';
+import { RowButton } from '../../components/buttons.tsx';
+import { TextField } from '../../components/fields.tsx';
+import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { RowMenu } from '../../components/row-menu.tsx';
+import { toast, toastError } from '../../components/toast.tsx';
+import { useForm } from '../../components/use-form.ts';
+import { actOnWaiting, type MessageAction, type Waiting } from './waiting-messages.ts';
+
+const TEXT_CHARS_MAX = 300; // The server's limit.
+const AFFECTED_QUERIES = [['mail'], ['mails'], ['held'], ['queue']];
+
+const ICONS = {
+  release: IconSend,
+  reprocess: IconRefresh,
+  retry: IconRefresh,
+  resume: IconPlayerPlay,
+  hold: IconPlayerPause,
+  bounce: IconArrowBackUp,
+  delete: IconTrash,
+};
+
+const isDestructive = (action: MessageAction): boolean => action === 'bounce' || action === 'delete';
+
+/** The messages to act on. */
+interface Target {
+  /** Tells the buttons of one row or selection from all others. */
+  readonly id: string;
+  find(action: MessageAction): Waiting | Promise<Waiting>;
+  onDone?(): void;
+}
+
+interface Request {
+  readonly action: MessageAction;
+  readonly target: Target;
+}
+
+/** Render `dialog` outside the rows, which an action may remove. */
+export function useMessageActions() {
+  const { t } = useTranslation();
+  const [asked, setAsked] = useState<(Request & { waiting: Waiting }) | null>(null);
+  const form = useForm({ text: '' });
+  async function run({ action, target }: Request, waiting: Waiting, reason: string): Promise<void> {
+    try {
+      await actOnWaiting(action, waiting, { reason, text: form.values.text.trim() }, t);
+      target.onDone?.();
+    } finally {
+      await invalidate(...AFFECTED_QUERIES);
+    }
+  }
+  const start = useMutation({
+    async mutationFn(request: Request) {
+      const { action, target } = request;
+      const waiting = await target.find(action);
+      // An auditor needs a reason only for overriding a rule, and for what cannot be undone.
+      const needsReason = isDestructive(action) || (action === 'release' && rulesOf(waiting).length > 0);
+      if (needsReason && countOf(waiting) > 0) setAsked({ ...request, waiting });
+      else await run(request, waiting, '');
+    },
+    onError: (error) =>
+      isApiError(error) && error.data?.refusal === 'needs-consent'
+        ? toast(`${t('approvals.asked')} ${t('approvals.thenAgain')}`, 'warn')
+        : toastError(error),
+  });
+  const dialog = asked && (
+    <ReasonDialog
+      title={t(`messageAction.${asked.action}.title`, { count: countOf(asked.waiting) })}
+      explanation={t(`messageAction.${asked.action}.text`, { rule: rulesOf(asked.waiting).join(', ') })}
+      action={t(`messageAction.${asked.action}.action`)}
+      dangerous={isDestructive(asked.action)}
+      form={form}
+      onConfirm={(reason) => run(asked, asked.waiting, reason)}
+      onClose={() => setAsked(null)}
+    >
+      {asked.action === 'bounce' && (
+        <TextField
+          label={t('messageAction.bounce.label')}
+          description={t('messageAction.bounce.help')}
+          maxLength={TEXT_CHARS_MAX}
+          {...form.field('text')}
+        />
+      )}
+    </ReasonDialog>
+  );
+  return {
+    dialog,
+    running: start.isPending ? start.variables : null,
+    start: (request: Request): void => void (start.isPending || start.mutate(request)),
+  };
+}
+
+const countOf = ({ quarantined = [], queued = [] }: Waiting): number => quarantined.length + queued.length;
+const rulesOf = ({ quarantined = [] }: Waiting): string[] => [
+  ...new Set(quarantined.flatMap(({ rule }) => rule ?? [])),
+];
+
+/** Reprocessing differs from releasing only where a rule would be skipped. */
+export const quarantineActions = (parts: NonNullable<Waiting['quarantined']>): MessageAction[] => [
+  'release',
+  ...(parts.some(({ rule }) => rule !== null) ? (['reprocess'] as const) : []),
+  'bounce',
+  'delete',
+];
+
+export const queueActions = (isOnHold: boolean): MessageAction[] =>
+  isOnHold ? ['resume', 'bounce', 'delete'] : ['retry', 'hold', 'bounce', 'delete'];
+
+interface ActionsProps {
+  readonly actions: ReturnType<typeof useMessageActions>;
+  /** The first is the main one. */
+  readonly offered: readonly MessageAction[];
+  readonly target: Target;
+}
+
+const buttonProps = ({ actions, target }: ActionsProps, action: MessageAction) => ({
+  loading: actions.running?.target.id === target.id && actions.running.action === action,
+  onClick: () => actions.start({ action, target }),
+});
+
+export function ActionButtons(props: ActionsProps) {
+  const { t } = useTranslation();
+  return props.offered.map((action) => (
+    <Button
+      key={action}
+      size="compact-sm"
+      variant={action === 'release' || isDestructive(action) ? 'filled' : 'default'}
+      color={isDestructive(action) ? 'red.9' : 'seal'}
+      {...buttonProps(props, action)}
+    >
+      {t(`messageAction.${action}.action`)}
+    </Button>
+  ));
+}
+
+/** The main action as a button, and the others in a menu. `label` names the row. `isMenuOnly` saves space. */
+export function RowActions({
+  label,
+  isMenuOnly,
+  ...props
+}: ActionsProps & { label: string; isMenuOnly?: boolean }) {
+  const { t } = useTranslation();
+  const [main, ...others] = props.offered;
+  if (main === undefined) return null;
+  return (
+    <>
+      {!isMenuOnly && (
+        <RowButton size="compact-xs" h={24} {...buttonProps(props, main)}>
+          {t(`messageAction.${main}.action`)}
+        </RowButton>
+      )}
+      <RowMenu
+        label={t('messageAction.menu', { row: label })}
+        items={(isMenuOnly ? props.offered : others).map((action) => ({
+          action,
+          icon: ICONS[action],
+          shown: true,
+          dangerous: isDestructive(action),
+        }))}
+        labelOf={(action) => t(`messageAction.${action}.action`)}
+        onAction={(action) => props.actions.start({ action, target: props.target })}
+      />
+    </>
+  );
+}

@@ -1,0 +1,251 @@
+/** The columns of every message table. The overview shows them too, so this file must not import fields, menus or dialogs. */
+import {
+  IconArrowDownLeft,
+  IconArrowsLeftRight,
+  IconArrowUpRight,
+  IconLock,
+  IconLockOpen,
+} from '@tabler/icons-react';
+import type { TFunction } from 'i18next';
+import type { MessagePage, MessageRow, RejectionRow } from '../../api/types.ts';
+import { formatDateTime, formatNumber, formatTime } from '../../components/format.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { StatusBadge } from '../../components/text.tsx';
+import { toWallTime } from '../../components/time-zone.ts';
+import { describeGateway, describeProtection } from './message-row.tsx';
+import { MessageStatusBadge } from './status-badge.tsx';
+import './tracking.css';
+
+/** A row of any view: an accepted message, the part of one that is queued or quarantined, or a rejection. */
+export interface TrackedMessage extends Pick<MessageRow, 'direction' | 'encryption'> {
+  /** The spool ID, or the ID of the rejection. */
+  readonly id: string;
+  readonly atMs: number;
+  /** Empty for the null sender; null if there is none yet. */
+  readonly sender: string | null;
+  readonly recipients: readonly string[];
+  readonly status: MessageRow['status'] | 'rejected' | 'rejected-for-now';
+  /** Each recipient's status, if they can differ. */
+  readonly outcomes?: MessageRow['outcomes'];
+  readonly rules: readonly string[];
+  /** Empty on a standalone gateway. */
+  readonly gateway: string;
+  readonly accepted?: MessageRow;
+  readonly rejection?: RejectionRow;
+}
+
+export const trackedRejection = (rejection: RejectionRow, t: TFunction): TrackedMessage => ({
+  ...rejection,
+  direction: rejection.zone && (rejection.zone === 'inside' ? 'outbound' : 'inbound'),
+  encryption: [],
+  status: rejection.reply.startsWith('4') ? 'rejected-for-now' : 'rejected',
+  rules: rejection.rule === null ? [] : [rejection.rule],
+  gateway: describeGateway(rejection, t).join(', '),
+  rejection,
+});
+
+/** The accepted and the rejected messages of a page, in one list. */
+export function trackedMessages(
+  { rows, rejections = [] }: MessagePage,
+  t: TFunction,
+  isOldestFirst = false,
+): TrackedMessage[] {
+  const accepted = rows.map((row) => ({
+    ...row,
+    accepted: row,
+    id: row.spoolId,
+    sender: row.sender ?? '',
+    rules: [...new Set(row.outcomes.flatMap(({ rule }) => rule ?? []))],
+    gateway: describeGateway(row, t).join(', '),
+  }));
+  const sign = isOldestFirst ? 1 : -1;
+  return [...accepted, ...rejections.map((one) => trackedRejection(one, t))].sort(
+    (a, b) => sign * (a.atMs - b.atMs),
+  );
+}
+
+export const senderOf = ({ sender }: Pick<TrackedMessage, 'sender'>, t: TFunction): string | null =>
+  sender === '' ? t('mails.nullSender') : sender;
+
+export const describeRow = (row: TrackedMessage, t: TFunction): string =>
+  t('tracking.row', { sender: senderOf(row, t) ?? row.rejection?.peer, recipient: row.recipients[0] ?? '' });
+
+const DIRECTION_ICONS = {
+  inbound: IconArrowDownLeft,
+  outbound: IconArrowUpRight,
+  internal: IconArrowsLeftRight,
+};
+const EXACT_TIME = {
+  month: '2-digit',
+  day: '2-digit',
+  hour: '2-digit',
+  minute: '2-digit',
+  second: '2-digit',
+} as const;
+
+/** The current year is left out, to leave room for the addresses. */
+export function exactTime(atMs: number) {
+  const isThisYear = toWallTime(atMs).slice(0, 4) === toWallTime(Date.now()).slice(0, 4);
+  return (
+    <time dateTime={new Date(atMs).toISOString()} title={formatDateTime(atMs)}>
+      {formatTime(atMs, isThisYear ? EXACT_TIME : { ...EXACT_TIME, year: '2-digit' })}
+    </time>
+  );
+}
+
+/** For example `1/3`. Empty if it applies to all. */
+const shareText = (count: number, total: number): string =>
+  count > 0 && count < total ? `${formatNumber(count)}/${formatNumber(total)}` : '';
+
+const share = (text: string, t: TFunction) =>
+  text && (
+    <span className="sg-share" title={t('tracking.share')}>
+      {` ${text}`}
+    </span>
+  );
+
+/** A single unencrypted recipient outweighs all encrypted ones. */
+function protectionOf({ encryption }: TrackedMessage, t: TFunction) {
+  if (encryption.length === 0) return null;
+  const count = (all: typeof encryption): number => all.reduce((sum, { recipients }) => sum + recipients, 0);
+  const unencrypted = encryption.filter(({ isEncrypted }) => !isEncrypted);
+  const isEncrypted = unencrypted.length === 0;
+  const label = isEncrypted
+    ? encryption.map(({ method }) => t(`tracking.encryption.${method}`)).join(', ')
+    : t(`tracking.encryption.${unencrypted[0]?.method === 'partly' ? 'partly' : 'unencrypted'}`);
+  return { isEncrypted, label, share: shareText(count(unencrypted), count(encryption)) };
+}
+
+const detailsOf = ({ accepted }: TrackedMessage, t: TFunction): string =>
+  accepted ? describeProtection(accepted, t).join(', ') : '';
+
+const statusShare = ({ status, outcomes = [] }: TrackedMessage): string =>
+  shareText(outcomes.filter((outcome) => outcome.status === status).length, outcomes.length);
+
+const isRejected = (status: TrackedMessage['status']) =>
+  status === 'rejected' || status === 'rejected-for-now';
+
+function StatusOf({ row: { status }, t }: { row: TrackedMessage; t: TFunction }) {
+  if (!isRejected(status)) return <MessageStatusBadge status={status} />;
+  return <StatusBadge tone={status === 'rejected' ? 'bad' : 'warn'}>{t(`tracking.${status}`)}</StatusBadge>;
+}
+
+const withShare = (text: string, part: string): string => (part ? `${text} (${part})` : text);
+
+type ColumnName =
+  | 'time'
+  | 'direction'
+  | 'sender'
+  | 'recipient'
+  | 'protection'
+  | 'status'
+  | 'rule'
+  | 'details'
+  | 'id'
+  | 'gateway';
+
+/** `rows` decides whether the gateway is shown. */
+export function messageColumns(
+  t: TFunction,
+  rows: readonly TrackedMessage[] = [],
+): Record<ColumnName, Column<TrackedMessage>> {
+  return {
+    time: {
+      label: t('list.time'),
+      value: (row) => row.atMs,
+      isTime: true,
+      render: (row) => exactTime(row.atMs),
+    },
+    direction: {
+      label: t('tracking.direction'),
+      value: ({ direction }) => direction && t(`tracking.directions.${direction}`),
+      fit: 'nowrap',
+      render({ direction }) {
+        if (direction === null) return null;
+        const Icon = DIRECTION_ICONS[direction];
+        return (
+          <span className="sg-icon-label">
+            <Icon size={14} aria-hidden />
+            {t(`tracking.directions.${direction}`)}
+          </span>
+        );
+      },
+    },
+    sender: { label: t('list.sender'), value: (row) => senderOf(row, t), fit: 'truncate', width: '20%' },
+    recipient: {
+      label: t('list.recipient'),
+      value: ({ recipients }) => recipients.join(' ') || null,
+      fit: 'truncate',
+      width: '20%',
+      render: ({ recipients: [first, ...others] }) =>
+        first && (
+          <span className="sg-first-of">
+            <span>{first}</span>
+            {others.length > 0 && <span className="sg-share">+{formatNumber(others.length)}</span>}
+          </span>
+        ),
+    },
+    protection: {
+      label: t('tracking.protection'),
+      fit: 'nowrap',
+      value(row) {
+        const protection = protectionOf(row, t);
+        return protection && withShare(protection.label, protection.share);
+      },
+      render(row) {
+        const protection = protectionOf(row, t);
+        if (protection === null) return null;
+        const { isEncrypted, label } = protection;
+        const isExposed = !isEncrypted && row.direction === 'outbound';
+        return (
+          <>
+            <span
+              className="sg-icon-label"
+              title={detailsOf(row, t)}
+              data-encrypted={isEncrypted}
+              data-exposed={isExposed || undefined}
+            >
+              {isEncrypted && (
+                <IconLock size={15} role="img" aria-label={t('tracking.encryption.encrypted')} />
+              )}
+              {isExposed && <IconLockOpen size={15} aria-hidden />}
+              {label}
+            </span>
+            {share(protection.share, t)}
+          </>
+        );
+      },
+    },
+    status: {
+      label: t('list.state'),
+      fit: 'nowrap',
+      value: (row) =>
+        withShare(
+          t(isRejected(row.status) ? `tracking.${row.status}` : `messageStatus.${row.status}`),
+          statusShare(row),
+        ),
+      render: (row) => (
+        <>
+          <StatusOf row={row} t={t} />
+          {share(statusShare(row), t)}
+        </>
+      ),
+    },
+    rule: {
+      label: t('list.rule'),
+      // For a rejection without a rule, the reply is the reason.
+      value: ({ rules, rejection }) => rules.join(', ') || (rejection?.reply ?? null),
+      fit: 'truncate',
+      width: '11%',
+    },
+    details: { label: t('list.details'), value: (row) => detailsOf(row, t), hidden: true },
+    id: { label: t('list.id'), value: (row) => row.id, hidden: true },
+    gateway: {
+      label: t('mail.gateway'),
+      value: (row) => row.gateway,
+      hidden: !rows.some((row) => row.gateway),
+      fit: 'truncate',
+      width: '8%',
+    },
+  };
+}

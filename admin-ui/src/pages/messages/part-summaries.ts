@@ -1,0 +1,22 @@
+/** The queue and the quarantine know only a message's envelope. The other columns come from its trace. */
+import { api } from '../../api/client.ts';
+import type { TrackedMessage } from './message-columns.tsx';
+
+const IDS_PER_CALL = 100; // The server's limit.
+
+type Summary = Pick<TrackedMessage, 'direction' | 'encryption' | 'rules'> & {
+  readonly isQuarantined: boolean;
+};
+
+/** For a message whose trace has expired. */
+const UNKNOWN: Summary = { direction: null, encryption: [], rules: [], isQuarantined: false };
+
+/** `ids` are queue or quarantine IDs. If the traces cannot be read, the lists must still be usable, so those columns stay empty. */
+export async function summariesOf(ids: readonly string[]): Promise<(id: string) => Summary> {
+  const summaries = new Map<string, Summary>();
+  for (let at = 0; at < ids.length; at += IDS_PER_CALL) {
+    const found = await api.mails.summaries.mutate({ ids: ids.slice(at, at + IDS_PER_CALL) }).catch(() => []);
+    for (const { id, ...summary } of found) summaries.set(id, summary);
+  }
+  return (id) => summaries.get(id) ?? UNKNOWN;
+}

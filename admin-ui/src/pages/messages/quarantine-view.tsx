@@ -1,0 +1,132 @@
+/** The quarantine of all gateways. */
+
+import { IconMailCheck } from '@tabler/icons-react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { QuarantineRow } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { EmptyState, Surface } from '../../components/layout.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { NoResults } from '../../components/lists.tsx';
+import { CursorTable, gatewayGaps, useCursorPages } from './cursor-table.tsx';
+import { DigestCard } from './digest-card.tsx';
+import { ActionButtons, quarantineActions, RowActions, useMessageActions } from './message-actions.tsx';
+import { describeRow, messageColumns, type TrackedMessage } from './message-columns.tsx';
+import { ChoiceFilter, FilterBar, oneOf, useTrackingUrl } from './message-filters.tsx';
+import { summariesOf } from './part-summaries.ts';
+
+const KINDS = [
+  'rule',
+  'key',
+  'password',
+  'damaged',
+  'decision',
+] as const satisfies readonly QuarantineRow['kind'][];
+const AGES_HOURS = ['1', '24', '72', '168'] as const;
+const HOUR_MS = 3_600_000;
+const ORDERS = (['heldAtMs', 'sender', 'recipients', 'reason'] as const).flatMap(
+  (field) => [field, `-${field}`] as const,
+);
+
+type Row = TrackedMessage & QuarantineRow;
+
+export function QuarantineView() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { filters, order: urlOrder, isFiltered } = useTrackingUrl();
+  const actions = useMessageActions();
+  const age = oneOf(AGES_HOURS, filters.age);
+  const kind = oneOf(KINDS, filters.kind);
+  const order = oneOf(ORDERS, urlOrder);
+  const { search, rule, from: sender, to: recipient } = filters;
+  const request = { search, rule, sender, recipient, kind, order: order ?? '-heldAtMs' };
+  const pages = useCursorPages(['held', 'list', request, age], async (page) => {
+    const beforeMs = age ? Date.now() - Number(age) * HOUR_MS : null;
+    const list = await api.queue.heldEverywhere.query({ ...request, ...page, beforeMs });
+    const summaryOf = await summariesOf(list.rows.map(({ holdId }) => holdId));
+    const rows = list.rows.map(
+      (row): Row => ({
+        ...summaryOf(row.holdId),
+        ...row,
+        id: row.spoolId,
+        atMs: row.heldAtMs,
+        status: 'quarantined',
+      }),
+    );
+    return { ...list, rows, gaps: gatewayGaps(list, t) };
+  });
+  const common = messageColumns(t, pages.query.data?.rows);
+  const columns: Column<Row>[] = [
+    { ...common.time, order: 'heldAtMs' },
+    common.direction,
+    { ...common.sender, order: 'sender' },
+    { ...common.recipient, order: 'recipients' },
+    {
+      label: t('held.why'),
+      value: (row) =>
+        row.rule === null ? t(`failure.${row.reason}`, row.reason) : t('held.byRule', { rule: row.rule }),
+      order: 'reason',
+      fit: 'truncate',
+      width: '30%',
+    },
+    common.id,
+    common.gateway,
+  ];
+  const countOf = (wanted: string): number =>
+    pages.query.data?.kinds.find((one) => one.kind === wanted)?.mails ?? 0;
+  return (
+    <>
+      <Surface flush>
+        <FilterBar placeholder={t('held.placeholder')} fields={['from', 'to', 'rule']}>
+          <ChoiceFilter
+            name="kind"
+            label={t('held.why')}
+            choices={KINDS.filter((one) => one === kind || countOf(one) > 0)}
+            value={kind}
+            labelOf={(choice) => `${t(`heldKind.${choice}`)} (${countOf(choice)})`}
+          />
+          <ChoiceFilter
+            name="age"
+            label={t('held.since')}
+            choices={AGES_HOURS}
+            value={age}
+            labelOf={(hours) => t(`held.age.${hours}`)}
+          />
+        </FilterBar>
+        <CursorTable
+          name={t('held.page')}
+          {...{ pages, columns, order }}
+          rowKey={(row) => `${row.gateway} ${row.holdId}`}
+          empty={
+            isFiltered ? (
+              <NoResults />
+            ) : (
+              <EmptyState icon={<IconMailCheck />} title={t('held.none')}>
+                {t('held.noneText')}
+              </EmptyState>
+            )
+          }
+          {...(can('queue.actOnHeld') && {
+            rowActions: (row: Row) => (
+              <RowActions
+                actions={actions}
+                label={describeRow(row, t)}
+                offered={quarantineActions([row])}
+                target={{ id: row.holdId, find: () => ({ quarantined: [row] }) }}
+              />
+            ),
+            bulkActions: (quarantined: readonly Row[], clear: () => void) => (
+              <ActionButtons
+                actions={actions}
+                offered={quarantineActions(quarantined)}
+                target={{ id: '', find: () => ({ quarantined }), onDone: clear }}
+              />
+            ),
+          })}
+        />
+        {actions.dialog}
+      </Surface>
+      {can('queue.digest') && <DigestCard />}
+    </>
+  );
+}

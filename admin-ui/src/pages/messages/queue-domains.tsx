@@ -1,0 +1,117 @@
+/** The queue by recipient domain, with the ages of its messages and the actions on all of them. `stop` holds, and `giveBack` bounces. */
+
+import { IconArrowBackUp, IconPlayerPause, IconPlayerPlay, IconTrash } from '@tabler/icons-react';
+import { type ReactNode, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { QueuedList } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { RowButton } from '../../components/buttons.tsx';
+import { BounceTextField } from '../../components/fields.tsx';
+import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { DataTable } from '../../components/lists.tsx';
+import { RowMenu } from '../../components/row-menu.tsx';
+import { toast } from '../../components/toast.tsx';
+import { useForm } from '../../components/use-form.ts';
+import { exactTime } from './message-columns.tsx';
+
+type Domain = QueuedList['domains'][number];
+type Command = Pick<Parameters<typeof api.queue.applyToDomain.mutate>[0], 'act' | 'domain'>;
+
+const AGES = ['hour', 'fourHours', 'day', 'older'] as const;
+
+interface QueueDomainsProps {
+  readonly list: Pick<QueuedList, 'domains' | 'hasMoreDomains'>;
+  readonly empty: ReactNode;
+  onOpen(domain: string): void;
+}
+
+export function QueueDomains({ list, empty, onOpen }: QueueDomainsProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const [command, setCommand] = useState<Command | null>(null);
+  const columns: Column<Domain>[] = [
+    { label: t('list.domain'), value: (row) => row.domain, fit: 'truncate' },
+    { label: t('queue.messages'), value: (row) => row.mails, fit: 'number' },
+    { label: t('queue.stopped'), value: (row) => row.stopped, fit: 'number' },
+    ...AGES.map(
+      (age, index): Column<Domain> => ({
+        label: t(`queue.age.${age}`),
+        value: (row) => row.ages?.[index] ?? null,
+        fit: 'number',
+      }),
+    ),
+    {
+      label: t('queue.oldest'),
+      value: (row) => row.oldestMs,
+      isTime: true,
+      render: (row) => exactTime(row.oldestMs),
+    },
+    { label: t('queue.lastReply'), value: (row) => row.lastAnswer, fit: 'truncate' },
+  ];
+  const rowActions = ({ domain, stopped }: Domain) => (
+    <>
+      <RowButton size="compact-xs" h={24} onClick={() => setCommand({ act: 'retry', domain })}>
+        {t('queue.act.retry.action')}
+      </RowButton>
+      <RowMenu
+        label={t('messageAction.menu', { row: domain })}
+        items={[
+          { action: 'stop', icon: IconPlayerPause, shown: true },
+          { action: 'resume', icon: IconPlayerPlay, shown: stopped > 0 },
+          { action: 'giveBack', icon: IconArrowBackUp, shown: true, dangerous: true },
+          { action: 'remove', icon: IconTrash, shown: true, dangerous: true },
+        ]}
+        labelOf={(act) => t(`queue.act.${act}.action`)}
+        onAction={(act) => setCommand({ act, domain })}
+      />
+    </>
+  );
+  return (
+    <>
+      <DataTable
+        bare
+        name={t('queue.domains')}
+        rows={list.domains}
+        {...{ columns, empty }}
+        rowKey={(row) => row.domain}
+        onOpen={(row) => onOpen(row.domain)}
+        truncationNote={list.hasMoreDomains && t('queue.moreDomains')}
+        {...(can('queue.applyToDomain') && { rowActions })}
+      />
+      {command && <CommandDialog command={command} onClose={() => setCommand(null)} />}
+    </>
+  );
+}
+
+function CommandDialog({ command: { act, domain }, onClose }: { command: Command; onClose(): void }) {
+  const { t } = useTranslation();
+  const form = useForm({ text: '' });
+  const isDestructive = act === 'remove' || act === 'giveBack';
+  const perform = async (reason: string): Promise<void> => {
+    const result = await api.queue.applyToDomain.mutate({ act, domain, reason, text: form.values.text });
+    const { done = 0, ...others } = result.messages;
+    const warnings = [
+      ...Object.entries(others).map(([outcome, count]) => t(`queue.outcome.${outcome}`, { count })),
+      ...(['silent', 'unconfirmed'] as const).flatMap((gap) =>
+        result[gap].length > 0 ? [t(`queue.outcome.${gap}`, { names: result[gap].join(', ') })] : [],
+      ),
+    ];
+    if (done > 0) toast(t(`queue.act.${act}.done`, { domain, count: done }));
+    if (warnings.length > 0) toast(warnings.join(' '), 'warn');
+    else if (done === 0) toast(t('queue.outcome.none'), 'warn');
+  };
+  return (
+    <ReasonDialog
+      {...dialogTexts(t, `queue.act.${act}`, { domain })}
+      dangerous={isDestructive}
+      needsReason={isDestructive}
+      onClose={onClose}
+      onConfirm={perform}
+      invalidates={[['queue']]}
+    >
+      {act === 'giveBack' && <BounceTextField {...form.field('text')} />}
+    </ReasonDialog>
+  );
+}

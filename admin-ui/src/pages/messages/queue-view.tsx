@@ -1,0 +1,165 @@
+/** The delivery queues of all gateways, by message or by domain. In the API, `stopped` means on hold. */
+
+import { IconMailCheck, IconWorld } from '@tabler/icons-react';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { QueuedRow } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { RowButton } from '../../components/buttons.tsx';
+import { EmptyState, Surface } from '../../components/layout.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { NoResults } from '../../components/lists.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { CursorTable, GapNotices, gatewayGaps, useCursorPages } from './cursor-table.tsx';
+import { ActionButtons, queueActions, RowActions, useMessageActions } from './message-actions.tsx';
+import { describeRow, exactTime, messageColumns, type TrackedMessage } from './message-columns.tsx';
+import { ChoiceFilter, FilterBar, oneOf, useTrackingUrl } from './message-filters.tsx';
+import { summariesOf } from './part-summaries.ts';
+import { QueueDomains } from './queue-domains.tsx';
+import { RouteCard } from './route-card.tsx';
+import type { MessageAction } from './waiting-messages.ts';
+
+const STATES = ['waiting', 'stopped'] as const;
+const ORDERS = (
+  ['queuedAtMs', 'sender', 'recipients', 'attempts', 'nextAttemptMs', 'lastAnswer'] as const
+).flatMap((field) => [field, `-${field}`] as const);
+const ACTIONS = ['retry', 'resume', 'hold', 'bounce', 'delete'] as const;
+
+type Row = TrackedMessage & QueuedRow;
+
+function statusOf(row: QueuedRow, isQuarantined: boolean): Row['status'] {
+  if (row.nextAttemptMs === null) return isQuarantined ? 'quarantined' : 'on-hold';
+  return row.isUnprocessed ? 'processing' : row.attempts > 0 ? 'deferred' : 'queued';
+}
+
+const offeredFor = (row: Row): MessageAction[] => queueActions(row.nextAttemptMs === null);
+
+const find = (rows: readonly Row[]) => (action: MessageAction) => {
+  const queued = rows.filter((row) => offeredFor(row).includes(action));
+  return { queued, skipped: rows.length - queued.length };
+};
+
+export function QueueView() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { filters, order: urlOrder, group, isFiltered, change } = useTrackingUrl();
+  const actions = useMessageActions();
+  const state = oneOf(STATES, filters.state);
+  const order = oneOf(ORDERS, urlOrder);
+  const request = {
+    search: filters.search,
+    sender: filters.from,
+    domain: filters.domain?.trim(),
+    state,
+    order,
+  };
+  const pages = useCursorPages(['queue', 'list', request], async (page) => {
+    const list = await api.queue.queuedEverywhere.query({ ...request, ...page });
+    const summaryOf = await summariesOf(list.rows.map(({ queueId }) => queueId));
+    const rows = list.rows.map((row): Row => {
+      const summary = summaryOf(row.queueId);
+      const status = statusOf(row, summary.isQuarantined);
+      return { ...summary, ...row, id: row.spoolId, atMs: row.queuedAtMs, recipients: row.waiting, status };
+    });
+    const unread = { title: t('queue.freshTitle'), text: t('queue.fresh', { count: list.fresh }) };
+    return { ...list, rows, gaps: [...gatewayGaps(list, t), ...(list.fresh > 0 ? [unread] : [])] };
+  });
+  const common = messageColumns(t);
+  const columns: Column<Row>[] = [
+    { ...common.time, order: 'queuedAtMs' },
+    { ...common.direction, hidden: true },
+    { ...common.sender, order: 'sender' },
+    { ...common.recipient, order: 'recipients' },
+    common.protection,
+    { ...common.status, hidden: true },
+    { label: t('queue.attempts'), value: (row) => row.attempts, order: 'attempts', fit: 'number' },
+    {
+      label: t('queue.nextRetry'),
+      value: (row) => row.nextAttemptMs,
+      render: (row) =>
+        row.nextAttemptMs === null ? common.status.render?.(row) : exactTime(row.nextAttemptMs),
+      order: 'nextAttemptMs',
+      isTime: true,
+    },
+    {
+      label: t('queue.lastReply'),
+      value: (row) => row.lastAnswer,
+      order: 'lastAnswer',
+      fit: 'truncate',
+      width: '22%',
+    },
+    { ...common.rule, hidden: true },
+    common.id,
+    common.gateway,
+  ];
+  const isByDomain = group === 'domain';
+  const empty = isFiltered ? (
+    <NoResults />
+  ) : (
+    <EmptyState icon={<IconMailCheck />} title={t('queue.none')}>
+      {t('queue.noneText')}
+    </EmptyState>
+  );
+  return (
+    <>
+      <Surface flush>
+        <FilterBar placeholder={t('queue.placeholder')} fields={['from', 'domain']}>
+          <ChoiceFilter
+            name="state"
+            label={t('list.state')}
+            choices={STATES}
+            value={state}
+            labelOf={(choice) => t(`queue.${choice}`)}
+          />
+          <RowButton
+            variant={isByDomain ? 'filled' : 'default'}
+            aria-pressed={isByDomain}
+            leftSection={<IconWorld size={15} aria-hidden />}
+            onClick={() => change({ group: isByDomain ? undefined : 'domain' }, false)}
+          >
+            {t('queue.domains')}
+          </RowButton>
+        </FilterBar>
+        {isByDomain ? (
+          <QueryResult query={pages.query}>
+            {(list) => (
+              <>
+                <GapNotices gaps={list.gaps} />
+                <QueueDomains
+                  list={list}
+                  empty={empty}
+                  onOpen={(domain) => change({ domain, group: undefined }, false)}
+                />
+              </>
+            )}
+          </QueryResult>
+        ) : (
+          <CursorTable
+            name={t('queue.title')}
+            {...{ pages, columns, order, empty }}
+            rowKey={(row) => `${row.gateway} ${row.queueId}`}
+            {...(can('queue.actOnQueued') && {
+              rowActions: (row: Row) => (
+                <RowActions
+                  actions={actions}
+                  label={describeRow(row, t)}
+                  offered={offeredFor(row)}
+                  target={{ id: row.queueId, find: find([row]) }}
+                />
+              ),
+              bulkActions: (rows: readonly Row[], clear: () => void) => (
+                <ActionButtons
+                  actions={actions}
+                  offered={ACTIONS.filter((action) => rows.some((row) => offeredFor(row).includes(action)))}
+                  target={{ id: '', find: find(rows), onDone: clear }}
+                />
+              ),
+            })}
+          />
+        )}
+        {actions.dialog}
+      </Surface>
+      <RouteCard />
+    </>
+  );
+}

@@ -1,0 +1,66 @@
+/** The latest messages, for a page about something else. A row opens in message tracking. */
+import { useQuery } from '@tanstack/react-query';
+import { useNavigate } from '@tanstack/react-router';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import { TextLink } from '../../components/links.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { Table } from '../../components/table.tsx';
+import { Hint } from '../../components/text.tsx';
+import { describeRow, messageColumns, trackedMessages } from './message-columns.tsx';
+import { UnreachableNotice } from './message-row.tsx';
+
+const REFRESH_MS = 10_000;
+
+interface RecentMessagesProps {
+  /** The exact address or `@domain` of the sender or a recipient. Without it, all accepted messages are listed. */
+  readonly search?: string;
+  readonly rows?: number;
+}
+
+/** Place inside a `<Surface flush>`. */
+export function RecentMessages({ search: address, rows: limit = 10 }: RecentMessagesProps) {
+  const { t } = useTranslation();
+  const navigate = useNavigate();
+  const query = useQuery({
+    queryKey: ['mails', 'recent', address, limit],
+    queryFn: () => api.mails.list.query({ limit, ...(address && { address, rejected: 'include' }) }),
+    refetchInterval: REFRESH_MS,
+  });
+  const { time, sender, recipient, protection, status } = messageColumns(t);
+  return (
+    <QueryResult query={query}>
+      {(page) => {
+        const rows = trackedMessages(page, t);
+        return (
+          <>
+            <UnreachableNotice silent={page.silent} />
+            <Table
+              name={t('tracking.recent')}
+              rows={rows}
+              columns={[
+                time,
+                { ...sender, width: '35%' },
+                { ...recipient, width: '35%' },
+                protection,
+                status,
+              ]}
+              rowKey={(row) => row.id}
+              rowLabel={(row) => describeRow(row, t)}
+              onOpen={(row) => void navigate({ to: '/mails', search: { address, open: row.id } })}
+            />
+            <div className="sg-table-bar">
+              {rows.length === 0 && page.next === null ? (
+                <Hint>{t('mails.none.title')}</Hint>
+              ) : (
+                <TextLink size="sm" to="/mails" search={{ address }}>
+                  {t('tracking.showAll')}
+                </TextLink>
+              )}
+            </div>
+          </>
+        );
+      }}
+    </QueryResult>
+  );
+}

@@ -1,0 +1,86 @@
+/** What is known about an SMTP rejection. The message was never accepted, so it has no trace. */
+import { DataList } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { RejectionRow } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { Time } from '../../components/format.tsx';
+import { TextLink } from '../../components/links.tsx';
+import { Notice } from '../../components/notice.tsx';
+import { QueryResult } from '../../components/query-result.tsx';
+import { Fact } from '../../components/text.tsx';
+import { senderOf, trackedRejection } from './message-columns.tsx';
+import { UnreachableNotice } from './message-row.tsx';
+
+export const isRejectionId = (id: string): boolean => /^rejected\.[0-9a-f]{12}\.[0-9a-f]{12}$/.test(id);
+
+export function RejectionDetails({ id }: { id: string }) {
+  const { t } = useTranslation();
+  const query = useQuery({
+    queryKey: ['mails', 'rejection', id],
+    queryFn: () => api.mails.list.query({ search: id, rejected: 'only' }),
+  });
+  return (
+    <QueryResult query={query}>
+      {({ rejections, silent }) =>
+        rejections?.[0] ? (
+          <Facts rejection={rejections[0]} />
+        ) : (
+          <>
+            <UnreachableNotice silent={silent} />
+            <Notice tone="calm" title={t('mail.unknown.title')}>
+              {t('mail.unknown.text')}
+            </Notice>
+          </>
+        )
+      }
+    </QueryResult>
+  );
+}
+
+function Facts({ rejection }: { rejection: RejectionRow }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { status, gateway } = trackedRejection(rejection, t);
+  const { atMs, recipients, reply, peer, helo, listener, rule } = rejection;
+  const facts = [
+    [t('list.sender'), senderOf(rejection, t)],
+    [t('list.recipient'), recipients.join(', ')],
+    [t('list.answer'), reply],
+    [t('tracking.client'), helo ? `${helo} [${peer}]` : peer],
+    [t('mail.listener'), listener],
+    [t('mail.gateway'), gateway],
+  ] as const;
+  return (
+    <>
+      <Notice tone="warn" title={t(`tracking.explain.${status}.title`)}>
+        {t(`tracking.explain.${status}.text`)}
+      </Notice>
+      <DataList>
+        <Fact label={t('list.time')}>
+          <Time atMs={atMs} />
+        </Fact>
+        {facts.map(
+          ([label, value]) =>
+            value && (
+              <Fact key={label} label={label}>
+                {value}
+              </Fact>
+            ),
+        )}
+        {rule !== null && (
+          <Fact label={t('tracking.connectionRule')}>
+            {can('door.state') ? (
+              <TextLink inherit to="/mail-flow/door">
+                {rule}
+              </TextLink>
+            ) : (
+              rule
+            )}
+          </Fact>
+        )}
+      </DataList>
+    </>
+  );
+}

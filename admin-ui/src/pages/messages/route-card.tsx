@@ -1,0 +1,49 @@
+/** Looks up the route for an address in the mailer table of the gateway that serves the UI. */
+import { TextInput } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { RouteExplanation } from '../../api/types.ts';
+import { SecondaryButton } from '../../components/buttons.tsx';
+import { InlineForm } from '../../components/forms.tsx';
+import { Card } from '../../components/layout.tsx';
+import { ErrorNotice } from '../../components/notice.tsx';
+import { Hint, RowTitle } from '../../components/text.tsx';
+import { useAction } from '../../components/use-action.ts';
+import { useForm } from '../../components/use-form.ts';
+
+export function RouteCard() {
+  const { t } = useTranslation();
+  const form = useForm({ address: '' });
+  const { address } = form.values;
+  const lookup = useAction(() => api.queue.explainRoute.query({ address: address.trim() }));
+  return (
+    <Card title={t('route.title')}>
+      <InlineForm onSubmit={form.onSubmit(() => lookup.mutate())}>
+        <TextInput label={t('route.address')} placeholder="jo@example.org" {...form.field('address')} />
+        <SecondaryButton type="submit" disabled={!address.includes('@')} loading={lookup.isPending}>
+          {t('route.ask')}
+        </SecondaryButton>
+      </InlineForm>
+      <ErrorNotice error={lookup.error} />
+      {lookup.data && <RouteResult route={lookup.data} />}
+    </Card>
+  );
+}
+
+function RouteResult({ route }: { route: RouteExplanation }) {
+  const { t } = useTranslation();
+  const hops = route.hops.map(({ host, mx, port }) =>
+    mx === null ? `${host}:${port}` : t('route.mx', { domain: mx }),
+  );
+  return (
+    <div role="status">
+      <RowTitle long>
+        {route.address} → {hops.join(t(route.takeTurns ? 'route.and' : 'route.else'))}
+      </RowTitle>
+      <Hint>
+        {route.row === null ? t('route.dns') : t('route.row', { row: route.row, pattern: route.pattern })}{' '}
+        TLS: {route.tls}.
+      </Hint>
+    </div>
+  );
+}

@@ -1,0 +1,255 @@
+/** The views that search the traces: all messages, or only the rejected ones. */
+import { IconLockOpen, IconMail } from '@tabler/icons-react';
+import type { TFunction } from 'i18next';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
+import type { MessagePage, MessageRow } from '../../api/types.ts';
+import { useCan } from '../../auth/use-session.ts';
+import { RowButton } from '../../components/buttons.tsx';
+import { formatDateTime } from '../../components/format.tsx';
+import { EmptyList, Surface } from '../../components/layout.tsx';
+import { applyView, type Column } from '../../components/list-view.ts';
+import { CursorTable, type Gap, useCursorPages } from './cursor-table.tsx';
+import { ActionButtons, queueActions, RowActions, useMessageActions } from './message-actions.tsx';
+import { describeRow, messageColumns, type TrackedMessage, trackedMessages } from './message-columns.tsx';
+import { ChoiceFilter, FilterBar, oneOf, timeIn, useTrackingUrl } from './message-filters.tsx';
+import { findWaiting, type MessageAction } from './waiting-messages.ts';
+
+const PAGE_ROWS = 50;
+const SORTED_ROWS = 500; // The traces are in time order only, so any other order covers this many at a time.
+
+const DIRECTIONS = ['inbound', 'outbound', 'internal'] as const;
+const PROTECTIONS = [
+  'unencrypted',
+  'encrypted',
+  'smime',
+  'openpgp',
+  'pdf',
+  'webmail',
+  'by-sender',
+  'signed',
+] as const;
+const STATUSES = [
+  'delivered',
+  'partly-delivered',
+  'processing',
+  'queued',
+  'deferred',
+  'on-hold',
+  'quarantined',
+  'bounced',
+  'recalled',
+  'deleted',
+] as const satisfies readonly MessageRow['status'][];
+const ACTIONS = ['release', 'retry', 'resume', 'hold', 'bounce', 'delete'] as const;
+
+/** The values of `state` and `left` in older links. */
+const RENAMED: Readonly<Record<string, string>> = {
+  'in-line': 'processing',
+  held: 'quarantined',
+  returned: 'bounced',
+  sending: 'deferred',
+  sent: 'delivered',
+  clear: 'unencrypted',
+  untouched: 'unencrypted',
+};
+const renamed = (value = ''): string => RENAMED[value] ?? value;
+
+function columnsOf(
+  isRejectedOnly: boolean,
+  t: TFunction,
+  rows?: readonly TrackedMessage[],
+): Column<TrackedMessage>[] {
+  const { time, direction, sender, recipient, protection, status, rule, details, id, gateway } =
+    messageColumns(t, rows);
+  const reply = { label: t('list.answer'), value: (row: TrackedMessage) => row.rejection?.reply ?? null };
+  const client = { label: t('tracking.client'), value: (row: TrackedMessage) => row.rejection?.peer ?? null };
+  const envelope = [
+    { ...time, order: 'atMs' },
+    { ...direction, order: 'direction' },
+    { ...sender, order: 'sender' },
+    { ...recipient, order: 'recipients' },
+  ];
+  if (!isRejectedOnly)
+    return [
+      ...envelope,
+      { ...protection, order: 'protection' },
+      { ...status, order: 'state' },
+      { ...rule, order: 'rule' },
+      details,
+      id,
+      gateway,
+    ];
+  return [
+    ...envelope,
+    { ...client, order: 'client', fit: 'nowrap' },
+    { ...reply, order: 'reply', fit: 'truncate', width: '22%' },
+    { ...rule, value: ({ rules }) => rules[0] ?? null, order: 'rule', width: '9%' },
+    { ...status, hidden: true },
+    gateway,
+  ];
+}
+
+function gapsOf({ silent }: MessagePage, t: TFunction): Gap[] {
+  return silent.map(({ name, hasCopy }) => ({
+    title: t('mails.silent.title', { name }),
+    text: `${t(hasCopy ? 'mails.silent.copy' : 'mails.silent.missing')} ${t('mails.silent.earlier')}`,
+    isHarmless: hasCopy,
+  }));
+}
+
+export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { filters, order: urlOrder, isFiltered, change } = useTrackingUrl();
+  const actions = useMessageActions();
+  const sortIndex = columnsOf(isRejectedOnly, t).findIndex(
+    (column) => column.order && column.order === urlOrder?.replace(/^-/, ''),
+  );
+  const order = sortIndex === -1 ? undefined : urlOrder;
+  const isSorted = sortIndex > 0;
+  const isOldestFirst = order === 'atMs';
+  const { search, from, to, address, rule } = filters;
+  const direction = oneOf(DIRECTIONS, filters.direction);
+  const encryption = oneOf(PROTECTIONS, renamed(filters.left));
+  const status = oneOf(STATUSES, renamed(filters.status ?? filters.state));
+  const request = {
+    ...{ search, from, to, address, rule, direction },
+    sinceMs: timeIn(filters.since),
+    untilMs: timeIn(filters.until),
+    order: isOldestFirst ? ('atMs' as const) : undefined,
+    ...(isRejectedOnly
+      ? { rejected: 'only' as const }
+      : { rejected: 'include' as const, encryption, status, server: filters.server }),
+  };
+  const pages = useCursorPages(
+    ['mails', 'search', request, isSorted],
+    async ({ after, limit }) => {
+      const page = await api.mails.list.query({ ...request, before: after, limit });
+      const rows = trackedMessages(page, t, isOldestFirst);
+      const gaps = gapsOf(page, t);
+      if (page.stoppedAtMs !== undefined && (isSorted || rows.length < limit)) {
+        const topic = isSorted ? 'mails.sorted' : 'mails.stopped';
+        const values = { count: rows.length, time: formatDateTime(page.stoppedAtMs) };
+        gaps.push({ title: t(`${topic}.title`, values), text: t(`${topic}.text`, values), isHarmless: true });
+      }
+      return { rows, next: page.next, gaps };
+    },
+    isSorted ? SORTED_ROWS : PAGE_ROWS,
+  );
+  const columns = columnsOf(isRejectedOnly, t, pages.query.data?.rows);
+  const mayUseQueue = can('queue.actOnQueued');
+  const offeredFor = ({ status: overall, outcomes = [] }: TrackedMessage): MessageAction[] => {
+    const has = (...wanted: string[]): boolean =>
+      [overall, ...outcomes.map((outcome) => outcome.status)].some((one) => wanted.includes(one));
+    const offered = [
+      ...(has('quarantined') && can('queue.actOnHeld') ? (['release', 'bounce', 'delete'] as const) : []),
+      ...(has('on-hold') && mayUseQueue ? queueActions(true) : []),
+      ...(has('queued', 'deferred') && mayUseQueue ? queueActions(false) : []),
+    ];
+    return ACTIONS.filter((action) => offered.includes(action));
+  };
+  const find = (rows: readonly TrackedMessage[]) => async (action: MessageAction) => {
+    const ids = rows.filter((row) => offeredFor(row).includes(action)).map(({ id }) => id);
+    const found = await findWaiting(action, ids, mayUseQueue);
+    return { ...found, skipped: found.skipped + rows.length - ids.length };
+  };
+  const hasActions = !isRejectedOnly && pages.query.data?.rows.some((row) => offeredFor(row).length > 0);
+  const isUnencrypted = encryption === 'unencrypted';
+  return (
+    <Surface flush>
+      <FilterBar
+        placeholder={t(isRejectedOnly ? 'tracking.rejectedPlaceholder' : 'mails.placeholder')}
+        fields={[
+          'from',
+          'to',
+          'address',
+          'rule',
+          ...(isRejectedOnly ? [] : (['server'] as const)),
+          'since',
+          'until',
+        ]}
+        {...(!isRejectedOnly && {
+          more: {
+            isSet: encryption !== undefined && !isUnencrypted,
+            controls: (
+              <ChoiceFilter
+                name="left"
+                label={t('tracking.protection')}
+                choices={PROTECTIONS}
+                value={encryption}
+                labelOf={(choice) => t(`tracking.encryption.${choice}`)}
+              />
+            ),
+          },
+        })}
+      >
+        <ChoiceFilter
+          name="direction"
+          label={t('tracking.direction')}
+          choices={isRejectedOnly ? DIRECTIONS.slice(0, 2) : DIRECTIONS}
+          value={direction}
+          labelOf={(choice) => t(`tracking.directions.${choice}`)}
+        />
+        {!isRejectedOnly && (
+          <>
+            <ChoiceFilter
+              name="status"
+              replaces="state"
+              label={t('list.state')}
+              choices={STATUSES}
+              value={status}
+              labelOf={(choice) => t(`messageStatus.${choice}`)}
+            />
+            <RowButton
+              variant={isUnencrypted ? 'filled' : 'default'}
+              aria-pressed={isUnencrypted}
+              leftSection={<IconLockOpen size={15} aria-hidden />}
+              onClick={() => change({ left: isUnencrypted ? undefined : 'unencrypted' })}
+            >
+              {t('tracking.encryption.unencrypted')}
+            </RowButton>
+          </>
+        )}
+      </FilterBar>
+      <CursorTable
+        name={t(isRejectedOnly ? 'nav.page.rejected' : 'mails.title')}
+        {...{ pages, columns, order }}
+        rowKey={(row) => row.id}
+        sort={(rows) =>
+          applyView(rows, columns, {
+            search: '',
+            filters: {},
+            order: isSorted ? `${order?.startsWith('-') ? '-' : ''}${sortIndex}` : '',
+          })
+        }
+        empty={
+          <EmptyList
+            icon={IconMail}
+            topic={isFiltered ? 'mails.notFound' : isRejectedOnly ? 'tracking.noRejections' : 'mails.none'}
+          />
+        }
+        {...(hasActions && {
+          isSelectable: (row: TrackedMessage) => offeredFor(row).length > 0,
+          rowActions: (row: TrackedMessage) => (
+            <RowActions
+              isMenuOnly
+              actions={actions}
+              label={describeRow(row, t)}
+              offered={offeredFor(row)}
+              target={{ id: row.id, find: find([row]) }}
+            />
+          ),
+          bulkActions: (rows: readonly TrackedMessage[], clear: () => void) => (
+            <ActionButtons
+              actions={actions}
+              offered={ACTIONS.filter((action) => rows.some((row) => offeredFor(row).includes(action)))}
+              target={{ id: '', find: find(rows), onDone: clear }}
+            />
+          ),
+        })}
+      />
+      {actions.dialog}
+    </Surface>
+  );
+}

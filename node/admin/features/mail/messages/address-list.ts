@@ -1,0 +1,52 @@
+/**
+ * The distinct addresses in the trace index, as keys `address!<address>`. There are far fewer of them than messages, so a
+ * search for part of an address reads this list and then the posting lists of the addresses that it has found.
+ */
+
+import type { Store } from './trace-postings.ts';
+import { termOf, termPrefix } from './trace-terms.ts';
+
+const PREFIX = 'address!';
+const BATCH_SIZE = 1_000;
+const SCAN_MS_MAX = 1_500; // Half of the time that another gateway waits for the response.
+
+/** The key for a term that is an address; null for any other term, including a domain. */
+export function addressKey(term: string): string | null {
+  const address = /^(?:from|to)!([^@].*)$/s.exec(term)?.[1];
+  return address === undefined ? null : PREFIX + address;
+}
+
+/** Returns null if there are more than `max`, or if the list is too long to read in time. */
+export async function addressesContaining(store: Store, text: string, max: number): Promise<string[] | null> {
+  const keys = store.keys({ gt: PREFIX, lt: `${PREFIX}\uffff`, highWaterMarkBytes: 256 * 1024 });
+  const endMs = performance.now() + SCAN_MS_MAX;
+  const found: string[] = [];
+  try {
+    while (found.length <= max && performance.now() < endMs) {
+      const batch = await keys.nextv(BATCH_SIZE);
+      if (batch.length === 0) return found;
+      for (const key of batch) if (key.includes(text, PREFIX.length)) found.push(key.slice(PREFIX.length));
+    }
+    return null;
+  } finally {
+    await keys.close();
+  }
+}
+
+export async function isKnownTerm(store: Store, term: string): Promise<boolean> {
+  const prefix = termPrefix(term);
+  const [first] = await store.keys({ gt: prefix, lt: `${prefix}\uffff`, limit: 1 }).all();
+  return first !== undefined;
+}
+
+/** Deletes those of the keys whose address no longer occurs in any message. */
+export async function forgetUnused(store: Store, keys: Iterable<string>): Promise<void> {
+  for (const key of keys) {
+    const address = key.slice(PREFIX.length);
+    const isUsed = async (): Promise<boolean> =>
+      (await isKnownTerm(store, termOf('to', address))) || isKnownTerm(store, termOf('from', address));
+    if (await isUsed()) continue;
+    await store.del(key);
+    if (await isUsed()) await store.put(key, ''); // A message was indexed in between.
+  }
+}

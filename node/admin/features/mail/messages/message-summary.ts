@@ -1,0 +1,93 @@
+/** A message's direction, and its protection between the organisation and the outside world. Pure. */
+
+import type { Verdict } from '#domain/mail/verdict.ts';
+import { hasStep, isDecryptRequest } from './explain-outcome.ts';
+import type { MailTrace, RecipientTrace } from './trace-model.ts';
+import { protectionKindOf } from './trace-terms.ts';
+
+/** `outbound`: at least one recipient is external. */
+export const DIRECTIONS = ['inbound', 'outbound', 'internal'] as const;
+export type MessageDirection = (typeof DIRECTIONS)[number];
+
+/** `by-sender`: an outbound message that its sender had already encrypted. */
+const ENCRYPTED = ['smime', 'openpgp', 'pdf', 'webmail', 'by-sender'] as const;
+/** `partly`: an inbound message of which only a part was encrypted. */
+const UNENCRYPTED = ['none', 'signed', 'partly'] as const;
+export type Encryption = (typeof ENCRYPTED | typeof UNENCRYPTED)[number];
+
+export const ENCRYPTION_FILTERS = ['encrypted', 'unencrypted', ...ENCRYPTED, ...UNENCRYPTED] as const;
+export type EncryptionFilter = (typeof ENCRYPTION_FILTERS)[number];
+
+export interface EncryptionShare {
+  readonly method: Encryption;
+  readonly isEncrypted: boolean;
+  readonly recipients: number;
+}
+
+export interface MessageSummary {
+  /** Null for a message from inside until the rules have been applied. */
+  readonly direction: MessageDirection | null;
+  /**
+   * How an inbound message arrived, or how any other was sent. For an outbound message only the external recipients
+   * count. Empty if nothing was sent. TLS is not considered.
+   */
+  readonly encryption: readonly EncryptionShare[];
+}
+
+const isEncrypted = (method: Encryption): boolean => (ENCRYPTED as readonly string[]).includes(method);
+
+const isInternal = (recipient: RecipientTrace): boolean =>
+  isDecryptRequest(recipient) ||
+  hasStep(recipient, 'step.direction.incoming') ||
+  hasStep(recipient, 'step.direction.internal');
+
+export function summaryOf({ session, decision }: Pick<MailTrace, 'session' | 'decision'>): MessageSummary {
+  const recipients = decision?.recipients ?? [];
+  const isFromOutside =
+    session?.zone === 'outside' || recipients.some((one) => hasStep(one, 'step.direction.incoming'));
+  if (decision === null) return { direction: isFromOutside ? 'inbound' : null, encryption: [] };
+  // Without a recorded direction, as after a failure, mail from inside counts as outbound.
+  const external = recipients.filter((one) =>
+    isFromOutside ? hasStep(one, 'step.direction.relay') : !isInternal(one),
+  );
+  if (external.length > 0) return { direction: 'outbound', encryption: sharesOf(external.flatMap(sentAs)) };
+  if (!isFromOutside) return { direction: 'internal', encryption: sharesOf(recipients.flatMap(sentAs)) };
+  const isExamined = decision.stages.length > 0;
+  const arrived = isExamined ? recipients.map(() => arrivedAs(decision.verdict)) : [];
+  return { direction: 'inbound', encryption: sharesOf(arrived) };
+}
+
+const sharesOf = (methods: readonly Encryption[]): EncryptionShare[] =>
+  [...Map.groupBy(methods, (method) => method)].map(([method, { length }]) => ({
+    method,
+    isEncrypted: isEncrypted(method),
+    recipients: length,
+  }));
+
+/** The least protected of a recipient's copies, so that an encrypted copy never hides an unencrypted one. */
+function sentAs(recipient: RecipientTrace): Encryption[] {
+  const methods = recipient.copies.map(({ protection }): Encryption => {
+    const kind = protectionKindOf(protection);
+    if (kind !== 'signed' && kind !== 'clear' && kind !== 'untouched') return kind;
+    if (hasStep(recipient, 'step.alreadyEncrypted')) return 'by-sender';
+    return kind === 'signed' ? kind : 'none';
+  });
+  const weakest = methods.find((method) => !isEncrypted(method)) ?? methods[0];
+  return weakest ? [weakest] : [];
+}
+
+function arrivedAs({ layers, left = [], writtenIn, signature }: Verdict): Encryption {
+  if (writtenIn) return writtenIn.place === 'portal' ? 'pdf' : 'webmail';
+  const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
+  const whole = encrypted.find((layer) => layer.whole !== false);
+  if (whole) return whole.technology;
+  if (encrypted.length > 0 || left.some(({ what }) => what === 'encrypted')) return 'partly';
+  return signature === 'valid' || signature === 'gateway' ? 'signed' : 'none';
+}
+
+/** The filters that find a message. `encrypted` requires encryption for every recipient. */
+export function encryptionFiltersOf({ encryption }: MessageSummary): EncryptionFilter[] {
+  if (encryption.length === 0) return [];
+  const overall = encryption.every((share) => share.isEncrypted) ? 'encrypted' : 'unencrypted';
+  return [overall, ...encryption.map(({ method }) => method)];
+}

@@ -1,0 +1,47 @@
+/** The search terms of a message. Pure. */
+
+import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
+import { buildTrace } from './build-trace.ts';
+import { encryptionFiltersOf, summaryOf } from './message-summary.ts';
+import type { MailParts } from './trace-records.ts';
+import { bareMessageId, protectionKindOf, type TermField, termOf } from './trace-terms.ts';
+
+const SERVER = /^(?<name>[^[\]]*?)(?:\[(?<address>[^\]]+)\])?(?::\d+)?$/;
+
+export function termsOf(parts: MailParts): Set<string> {
+  const { decided, sent } = parts;
+  const mail = buildTrace('', parts);
+  const recipients = new Set([
+    ...mail.recipients,
+    ...(decided?.recipients.flatMap((r) => [r.recipient, ...r.copies.map(({ deliverTo }) => deliverTo)]) ??
+      []),
+  ]);
+  const terms = new Set<string>();
+  const add = (field: TermField, value: string | null | undefined): void => {
+    if (value) terms.add(termOf(field, value));
+  };
+  const addAddress = (field: 'from' | 'to', address: string): void => {
+    add(field, address);
+    add(field, address.slice(address.lastIndexOf('@')));
+  };
+  add('state', mail.state);
+  for (const { status } of [mail, ...mail.outcomes]) add('status', status);
+  const summary = summaryOf(mail);
+  add('direction', summary.direction);
+  for (const filter of encryptionFiltersOf(summary)) add('encryption', filter);
+  if (mail.sender !== null) addAddress('from', mail.sender);
+  for (const address of recipients) addAddress('to', address);
+  add('message', bareMessageId(decided?.messageId ?? ''));
+  for (const digest of decided?.ciphertexts ?? []) add('message', digest);
+  for (const { rule, ruleBook, copies } of decided?.recipients ?? []) {
+    add('rule', rule);
+    if (rule !== null) add('hit', `${ruleBook?.organisation ?? FIRST_ORGANISATION} ${rule}`);
+    for (const { protection } of copies) add('left', protectionKindOf(protection));
+  }
+  for (const { nextHop } of sent) {
+    const { name, address } = SERVER.exec(nextHop)?.groups ?? {};
+    add('server', name);
+    add('server', address);
+  }
+  return terms;
+}

@@ -1,0 +1,78 @@
+/**
+ * The SMTP rejections in the trace index. Keys: `rejected!<time key>` → rejection; `tail!rejected` → checkpoint.
+ *
+ * Anyone on the Internet can cause rejections, so they get no search terms and only the newest are kept. A search reads
+ * them in time order.
+ */
+
+import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
+import { formatTimeKey } from './build-trace.ts';
+import {
+  keyOfRejectionId,
+  readRejection,
+  rejectionFilter,
+  rejectionKey,
+  type SmtpRejection,
+} from './rejections.ts';
+import type { Store } from './trace-postings.ts';
+import { type TraceSearch, timeBounds } from './trace-search.ts';
+
+const PREFIX = 'rejected!';
+const CHECKPOINT = 'tail!rejected';
+const KEPT_MAX = 500_000; // About 100 MB.
+const SCANNED_MAX = 30_000; // About 200 ms of work; the caller then gets a cursor to continue from.
+const BATCH_SIZE = 1_000;
+
+export interface RejectionMatches {
+  readonly rejections: readonly SmtpRejection[];
+  readonly next: string | null;
+}
+
+export async function ingestRejections(store: Store, folder: string): Promise<void> {
+  const from = JSON.parse((await store.get(CHECKPOINT)) ?? 'null') as TailCheckpoint | null;
+  for (const { lines, checkpoint } of newLines(folder, 'receive', from)) {
+    const batch = store.batch();
+    for (const rejection of lines.flatMap((line) => readRejection(line) ?? []))
+      batch.put(PREFIX + rejectionKey(rejection), JSON.stringify(rejection));
+    await batch.put(CHECKPOINT, JSON.stringify(checkpoint)).write();
+  }
+}
+
+export async function searchRejections(store: Store, request: TraceSearch): Promise<RejectionMatches> {
+  const { before, limit, isOldestFirst } = request;
+  let { oldest, newest } = timeBounds(request);
+  if (before !== null && isOldestFirst && before > oldest) oldest = before;
+  if (before !== null && !isOldestFirst && before < newest) newest = before;
+  const only = keyOfRejectionId(request.search);
+  const range = only
+    ? { gte: PREFIX + only, lte: PREFIX + only }
+    : { gt: PREFIX + oldest, lt: PREFIX + newest };
+  const values = store.values({ ...range, reverse: !isOldestFirst });
+  const isFound = rejectionFilter(request);
+  const rejections: SmtpRejection[] = [];
+  try {
+    for (let scanned = 0; ; ) {
+      const batch = await values.nextv(BATCH_SIZE);
+      if (batch.length === 0) return { rejections, next: null };
+      for (const value of batch) {
+        const rejection = JSON.parse(value) as SmtpRejection;
+        if (isFound(rejection)) rejections.push(rejection);
+        scanned += 1;
+        if (rejections.length >= limit || scanned >= SCANNED_MAX)
+          return { rejections, next: rejectionKey(rejection) };
+      }
+    }
+  } finally {
+    await values.close();
+  }
+}
+
+export async function pruneRejections(store: Store, beforeMs: number, keptMax = KEPT_MAX): Promise<void> {
+  const firstKept = PREFIX + formatTimeKey(beforeMs);
+  await store.clear({ gt: PREFIX, lt: firstKept });
+  let count = 0;
+  for await (const key of store.keys({ gte: firstKept, lt: `${PREFIX}\uffff`, reverse: true })) {
+    count += 1;
+    if (count > keptMax) return store.clear({ gt: PREFIX, lte: key });
+  }
+}

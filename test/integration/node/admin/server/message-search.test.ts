@@ -1,0 +1,203 @@
+/** The search of message tracking on real indexes: parts of addresses, rejections, protection, and several gateways. */
+import assert from 'node:assert/strict';
+import { mkdirSync, rmSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import { ClassicLevel } from 'classic-level';
+import pino from 'pino';
+import { scopedTraceView } from '#node/admin/features/access/organisations/scoped-mail.ts';
+import { clusterTraces, type QueryGateways } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import { type LocalTraces, localTraces } from '#node/admin/features/mail/messages/local-traces.ts';
+import { type ListRequest, listMessages } from '#node/admin/features/mail/messages/messages-router.ts';
+import { pruneRejections } from '#node/admin/features/mail/messages/rejection-index.ts';
+import { traceQuerySchema, traceResponseSchema } from '#node/admin/features/mail/messages/trace-query.ts';
+import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
+import { traceMessage, traceRejection } from '../../../../support/node/admin/server/tracked-messages.ts';
+
+const NOW = Date.now();
+const ALL: ListRequest = { search: '', state: null, before: null, limit: 50, rejected: 'include' };
+const RECORDS = { of: async () => [], tryDraft: async () => undefined };
+
+describe('the message search', () => {
+  let root: string;
+  let layouts: [Layout, Layout];
+  let gateways: LocalTraces[];
+  let here: string;
+  let there: string;
+  const open = async (): Promise<void> => {
+    gateways = await Promise.all(
+      layouts.map((one) => localTraces(one, pino({ level: 'silent' }), RECORDS, () => false)),
+    );
+  };
+  const close = () => Promise.all(gateways.map((gateway) => gateway.close()));
+  beforeEach(async () => {
+    root = await mkdtemp(join(tmpdir(), 'sealgate-search-'));
+    layouts = [layoutOf(join(root, 'a')), layoutOf(join(root, 'b'))];
+    for (const { trace, web } of layouts)
+      for (const folder of [trace, web]) mkdirSync(folder, { recursive: true });
+    [here, there] = [layouts[0].trace, layouts[1].trace];
+    await open();
+  });
+  afterEach(async () => {
+    await close();
+    await rm(root, { recursive: true, force: true });
+  });
+
+  /** Queries and responses pass through JSON and validation, as between gateways. */
+  const queryGateways: QueryGateways = (query) =>
+    Promise.all(
+      gateways.map(async (gateway, n) => {
+        const response = await gateway.answer(traceQuerySchema.parse(JSON.parse(JSON.stringify(query))));
+        return {
+          node: `n${n}`,
+          name: `gw-${n}`,
+          ...traceResponseSchema.parse(JSON.parse(JSON.stringify(response))),
+        };
+      }),
+    );
+  const traces = clusterTraces(queryGateways);
+  let count = 0;
+  const send = (folder: string, spoolId: string, to: Record<string, string>, more = {}): void =>
+    traceMessage(folder, { spoolId, atMs: NOW + ++count, from: 'ann@example.org', to, ...more });
+  const reject = (folder: string, sender: string, recipient = 'nobody@example.org'): void =>
+    traceRejection(folder, NOW + ++count, sender, recipient);
+
+  /** The IDs of the messages and the senders of the rejections on all pages, in the order of their times. */
+  async function found(request: Partial<ListRequest>, source = traces): Promise<string[]> {
+    const all: string[] = [];
+    for (let before: string | null = null; ; ) {
+      const { rows, rejections = [], next } = await listMessages(source, { ...ALL, ...request, before });
+      assert.ok(rows.length + rejections.length <= (request.limit ?? ALL.limit));
+      const page = [...rows, ...rejections].sort((a, b) =>
+        request.order ? a.atMs - b.atMs : b.atMs - a.atMs,
+      );
+      all.push(...page.map((row) => ('spoolId' in row ? row.spoolId : `!${row.sender}`)));
+      if (next === null) return all;
+      before = next;
+    }
+  }
+
+  async function withStore(change: (store: ClassicLevel) => Promise<unknown>): Promise<void> {
+    await close();
+    const store = new ClassicLevel(join(layouts[0].web, 'trace-index'));
+    await change(store);
+    await store.close();
+    await open();
+  }
+
+  it('finds any part of an address among accepted and rejected mail on all gateways', async () => {
+    send(here, 'karl', { 'Karl.Winter@practice.example': 'clear' });
+    reject(there, 'eva.winter@insurer.example');
+    send(there, 'town', { 'post@winterthur.example': 'clear' });
+    send(here, 'other', { 'summer@practice.example': 'clear' });
+    assert.deepEqual(await found({ search: 'WINTER' }), ['town', '!eva.winter@insurer.example', 'karl']);
+    assert.deepEqual(await found({ search: 'inter@practice.example' }), ['karl']);
+    assert.deepEqual(await found({ search: 'winter practice' }), ['karl']);
+    assert.deepEqual(await found({ from: 'winter' }), ['!eva.winter@insurer.example']);
+    assert.deepEqual(await found({ to: 'winter' }), ['town', 'karl']);
+    assert.deepEqual(await found({ search: '<town@mail.test>' }), ['town']);
+    assert.deepEqual(await found({ search: 'winter', rejected: undefined }), ['town', 'karl']);
+    assert.deepEqual(await found({ search: '550', rejected: 'only' }), ['!eva.winter@insurer.example']);
+  });
+
+  it('does not take one address for part of another when an exact one is asked for', async () => {
+    send(here, 'joanna', { 'joanna@partner.example': 'clear' });
+    reject(here, 'hanna@partner.example');
+    assert.deepEqual(await found({ address: 'anna@partner.example' }), []);
+    assert.deepEqual(await found({ address: '@partner.example' }), ['!hanna@partner.example', 'joanna']);
+  });
+
+  it('finds a part that many addresses share', async () => {
+    for (let n = 0; n < 1_200; n++)
+      send(here, `m${n}`, { [`u${n}.${n % 12 ? 'all' : 'all.some'}@p.example`]: 'clear' });
+    assert.equal((await found({ search: '.some', limit: 100 })).length, 100);
+    assert.equal((await found({ search: '.all', limit: 1_000 })).length, 1_200);
+  });
+
+  it('pages through both kinds in either order, each once', async () => {
+    const expected = Array.from({ length: 40 }, (_, n) => {
+      const folder = n % 4 === 0 ? here : there;
+      if (n % 3 === 0) send(folder, `m${n}`, { 'bob@p.example': 'clear' });
+      else reject(folder, `s${n}@p.example`);
+      return n % 3 === 0 ? `m${n}` : `!s${n}@p.example`;
+    });
+    assert.deepEqual(await found({ limit: 3 }), expected.toReversed());
+    assert.deepEqual(await found({ limit: 3, order: 'atMs' }), expected);
+  });
+
+  it('says where it stopped if it could not cover everything', async () => {
+    for (let n = 0; n < 1_100; n++) send(here, `m${n}`, { 'bob@p.example': 'clear' });
+    const nothingVisible = clusterTraces(queryGateways, {
+      of: () => null,
+      isFoundBy: () => false,
+      ofRejection: () => null,
+    });
+    const { rows, stoppedAtMs = 0 } = await listMessages(nothingVisible, ALL);
+    assert.deepEqual(rows, []);
+    assert.ok(stoppedAtMs > NOW + count - 1_100 && stoppedAtMs < NOW + count);
+  });
+
+  it('filters by direction, status, and the protection of the external leg', async () => {
+    const layer = { kind: 'encrypted', technology: 'openpgp', outcome: 'opened' };
+    const inbound = (spoolId: string, layers: object[]): void =>
+      send(here, spoolId, { 'ann@example.org': 'clear' }, { from: 'bob@p.example', verdict: { layers } });
+    send(here, 'signed', { 'bob@p.example': 'smime signed' });
+    send(here, 'mixed', { 'bob@p.example': 'smime encrypted', 'eve@p.example': 'clear' });
+    send(here, 'with-colleague', { 'bob@p.example': 'smime encrypted', 'joe@example.org': 'clear' });
+    send(here, 'internal', { 'joe@example.org': 'clear' });
+    send(here, 'half-held', { 'bob@p.example': 'pdf', 'eve@p.example': 'hold' });
+    inbound('decrypted', [layer]);
+    inbound('attachment-only', [{ ...layer, whole: false }]);
+    reject(here, 'eve@p.example');
+    assert.deepEqual(await found({ encryption: 'unencrypted', direction: 'outbound' }), ['mixed', 'signed']);
+    assert.deepEqual(await found({ encryption: 'unencrypted', direction: 'inbound' }), ['attachment-only']);
+    assert.deepEqual(await found({ encryption: 'encrypted' }), ['decrypted', 'half-held', 'with-colleague']);
+    assert.deepEqual(await found({ direction: 'internal' }), ['internal']);
+    assert.deepEqual(await found({ status: 'quarantined' }), ['half-held']);
+    assert.deepEqual(await found({ status: 'delivered', search: 'half-held' }), ['half-held']);
+  });
+
+  it('describes each queued copy by its own protection', async () => {
+    const spoolId = 'gateway-1.1.01JDC0A0000000000000000007';
+    send(there, spoolId, { 'bob@p.example': 'smime encrypted', 'eve@p.example': 'clear' });
+    const summaries = await traces.summaries(
+      [0, 1].map((n) => `${spoolId}.${n}.0123456789ab`).concat('gone'),
+    );
+    assert.deepEqual(
+      summaries.map(({ encryption }) => encryption.map(({ method }) => method)),
+      [['smime'], ['none']],
+    );
+  });
+
+  it("shows an organisation's operators only the rejections of its addresses", async () => {
+    reject(here, 'a@p.example', 'gone@town.example');
+    reject(here, 'b@p.example', 'gone@clinic.example');
+    reject(here, 'forged@town.example', 'gone@clinic.example');
+    const has = (address: string): boolean => address.endsWith('@town.example');
+    const view = scopedTraceView({ organisation: 'town', has, hasTyped: has, hasDomain: () => false });
+    assert.deepEqual(await found({}, clusterTraces(queryGateways, view)), ['!a@p.example']);
+  });
+
+  it('upgrades the index of an earlier version without losing messages that the journals no longer have', async () => {
+    send(here, 'karl', { 'karl.winter@practice.example': 'clear' });
+    await found({});
+    for (const journal of ['receive', 'protect', 'send']) rmSync(join(here, `${journal}.jsonl`));
+    await withStore(async (store) => {
+      for (const prefix of ['address!', 'term!direction!'])
+        await store.clear({ gt: prefix, lt: `${prefix}\uffff` });
+      await store.put('format', '2');
+    });
+    assert.deepEqual(await found({ search: 'winter', direction: 'outbound' }), ['karl']);
+  });
+
+  it('keeps only the newest rejections, and no expired ones', async () => {
+    for (const sender of ['a', 'b', 'c', 'd']) reject(here, sender);
+    await found({});
+    await withStore((store) => pruneRejections(store, 0, 3));
+    assert.deepEqual(await found({}), ['!d', '!c', '!b']);
+    await withStore((store) => pruneRejections(store, NOW + count));
+    assert.deepEqual(await found({}), ['!d']);
+  });
+});

@@ -1,0 +1,151 @@
+/**
+ * Message tracking in a browser: the table, its filters and its side panel.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { traceMessage, traceRejection } from '../../support/node/admin/server/tracked-messages.ts';
+import { DESK, type PageStage, pageStage } from './page-stage.ts';
+
+const NOW = Date.now();
+const MINUTE_MS = 60_000;
+const ENCRYPTED = 'smime signed and encrypted';
+const idOf = (n: number): string => `gateway-1.1.01JDC0B${String(n).padStart(19, '0')}`;
+
+describe('message tracking', () => {
+  let stage: PageStage;
+  before(async () => {
+    stage = await pageStage();
+    const { layout, state } = stage.web;
+    const add = (n: number, to: Record<string, string>, more = {}): void =>
+      traceMessage(layout.trace, {
+        spoolId: idOf(n),
+        atMs: NOW - n * MINUTE_MS,
+        from: 'anna.lindqvist@example.org',
+        to,
+        ...more,
+      });
+    add(1, { 'karl.winter@practice.example': 'smime signed' });
+    add(2, { 'lab@partner.example': ENCRYPTED, 'patient@home.example': 'clear' });
+    add(3, { 'lab@partner.example': ENCRYPTED, 'colleague@example.org': 'clear' });
+    add(4, { 'lab@partner.example': 'pdf', 'keyless@old.example': 'hold' });
+    add(5, { 'slow@partner.example': ENCRYPTED }, { event: 'deferred' });
+    add(6, { 'anna@example.org': 'clear' }, { from: 'news@shop.example' });
+    for (let n = 7; n < 40; n++)
+      add(n, { [`referrals-${n}@university-hospital.example`]: 'openpgp encrypted' });
+    traceRejection(layout.trace, NOW - 1.5 * MINUTE_MS, 'eva.winter@insurer.example', 'nobody@example.org');
+    const envelope = { sender: 'anna.lindqvist@example.org', recipients: ['keyless@old.example'] };
+    const why = { reason: 'recipient-key-missing', rule: null, kind: 'key' } as const;
+    state.held.push({
+      ...envelope,
+      ...why,
+      holdId: `${idOf(4)}.0123456789ab`,
+      spoolId: idOf(4),
+      sizeBytes: 1,
+      heldAtMs: NOW,
+    });
+    await stage.signIn();
+  });
+  after(() => stage?.dispose());
+
+  const row = (name: string | RegExp) => stage.page.getByRole('row', { name });
+  async function shows(count: number): Promise<void> {
+    await stage.page.getByText(`${count} ${count === 1 ? 'entry' : 'entries'}`, { exact: true }).waitFor();
+  }
+
+  it('fits at least 20 rows in a window of 1440 by 900', async () => {
+    const { page, web } = stage;
+    await page.setViewportSize({ width: 1440, height: 900 });
+    await page.goto(`${web.url}/mails`);
+    await shows(43);
+    await stage.shot('tracking 1440');
+    const boxes = await Promise.all((await page.locator('tbody tr').all()).map((one) => one.boundingBox()));
+    const visible = boxes.filter((box) => box && box.y >= 0 && box.y + box.height <= 900).length;
+    assert.ok(visible >= 20, `${visible} rows`);
+    await stage.fitsWidth('tracking');
+    await page.setViewportSize(DESK);
+    await stage.check('tracking');
+    await stage.readableInDark('tracking');
+  });
+
+  it('shows a lock only if every external recipient got the message encrypted', async () => {
+    const hasLock = async (name: string | RegExp): Promise<boolean> =>
+      (await row(name).getByRole('img', { name: 'Encrypted' }).count()) > 0;
+    await row(/karl\.winter@.*Not encrypted Delivered/).waitFor();
+    assert.equal(await hasLock('karl.winter@'), false);
+    assert.equal(await hasLock(/lab@.*Not encrypted 1\/2/), false);
+    assert.equal(await hasLock(/lab@.*S\/MIME Delivered/), true);
+    await row(/PDF Quarantined 1\/2/).waitFor();
+  });
+
+  it('filters unencrypted messages in one click, and keeps every filter in the URL', async () => {
+    const { page } = stage;
+    await page.getByRole('button', { name: 'Not encrypted' }).click();
+    await shows(3);
+    await page.getByRole('combobox', { name: 'Direction' }).selectOption('outbound');
+    await shows(2);
+    await page.getByLabel('Search', { exact: true }).fill('patient');
+    await shows(1);
+    await page.reload();
+    await shows(1);
+    assert.equal(await page.getByLabel('Search', { exact: true }).inputValue(), 'patient');
+    await page.getByRole('button', { name: 'Clear filters' }).click();
+    await shows(43);
+    assert.equal(await page.getByLabel('Search', { exact: true }).inputValue(), '');
+  });
+
+  it('finds accepted and rejected messages by any part of an address', async () => {
+    await stage.page.getByLabel('Search', { exact: true }).fill('winter');
+    await shows(2);
+    await row(/karl\.winter@.*Delivered/).waitFor();
+    await row(/eva\.winter@.* nobody@example\.org Rejected 550 5\.1\.1/).waitFor();
+  });
+
+  it('shows a rejection in two clicks from the overview, at a URL of its own', async () => {
+    const { page, web } = stage;
+    await page.goto(web.url);
+    await page.getByRole('navigation').getByRole('link', { name: 'Rejected' }).click();
+    await shows(1);
+    await stage.check('tracking rejected');
+    await page.getByRole('cell', { name: 'nobody@example.org' }).click();
+    await page.getByRole('dialog').getByText('Rejected permanently').waitFor();
+    await page.reload();
+    await page.getByRole('dialog').getByText('mail.example.org [192.0.2.55]').waitFor();
+    await stage.check('tracking rejection');
+  });
+
+  it('opens the trace beside the table, and closes it with the back button', async () => {
+    const { page, web } = stage;
+    await page.goto(`${web.url}/mails`);
+    await row('Quarantined 1/2').getByRole('cell', { name: 'Outbound' }).click();
+    await page.getByRole('dialog').getByRole('button', { name: 'Release' }).waitFor();
+    assert.equal(new URL(page.url()).searchParams.get('open'), idOf(4));
+    await stage.check('tracking panel');
+    await page.goBack();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+  });
+
+  it('reports the selected messages that an action has not changed', async () => {
+    const { page, web } = stage;
+    await page.getByLabel('Select all rows').check();
+    await page.getByText('3 selected').waitFor();
+    await page.getByRole('region', { name: 'Selection' }).getByRole('button', { name: 'Release' }).click();
+    await page.getByText('Message released and queued for delivery').waitFor();
+    // One is deferred, and the other has left the quarantine without a trace.
+    await page.getByText('2 messages were not changed').waitFor();
+    assert.equal(web.state.commands.at(-1)?.name, 'release');
+  });
+
+  it('ignores nonsense in the URL, and shows German texts without overflow', async () => {
+    const { page, web } = stage;
+    await page.goto(`${web.url}/mails?view=x&order=-y&left=z&since=soon&status=1&direction=up`);
+    await shows(43);
+    await page.goto(`${web.url}/mails`);
+    await page.getByLabel('Language').selectOption('de');
+    await page.getByText('43 Einträge').waitFor();
+    await stage.fitsWidth('tracking de');
+    await stage.check('tracking de');
+    assert.deepEqual(stage.complaints, []);
+  });
+});
