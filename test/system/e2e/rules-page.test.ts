@@ -320,7 +320,9 @@ describe('the policy page', () => {
     assert.notEqual(web.state.published.rules[0]?.name, 'Confidential');
   });
 
-  it('causes no browser errors', () => {
-    assert.deepEqual(stage.complaints, []);
+  it('causes no browser errors, except for the one rejected save', () => {
+    assert.deepEqual(stage.complaints, [
+      'Failed to load resource: the server responded with a status of 409 (Conflict)',
+    ]);
   });
 });
