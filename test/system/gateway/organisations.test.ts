@@ -9,6 +9,7 @@ import { after, before, describe, it } from 'node:test';
 import { type AdminClient, adminClient, type CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
 import type { MailPage, MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
+import type { DraftComparison, RuleHits } from '#node/admin/features/policy/decisions/decisions-service.ts';
 import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -147,6 +148,30 @@ describe('two organisations on one gateway', () => {
     assert.doesNotMatch(JSON.stringify(seen), /hospital\.example|hospital in/);
     const found = await town.query<MailPage>('mails.list', { search: nurse });
     assert.deepEqual(found.rows, [], 'a search tells nothing about who else got it');
+  });
+
+  it('count hits and preview a draft on their own mail only', async () => {
+    const { rules } = await town.query<RuleHits>('decisions.hits', {});
+    assert.deepEqual(
+      rules.map(({ rule, messages }) => `${rule} ${messages}`),
+      ['held 0', 'town out 0', 'town in 1'],
+    );
+    const { version } = await town.query<{ version: number }>('policy.state');
+    await town.change('policy.saveDraft', { book: { version: 1, rules: [outgoing('only out')] }, version });
+    const compare = (request = {}) => town.change<DraftComparison>('decisions.compare', request);
+    await until(
+      async () => (await compare()).mails === 1,
+      60_000,
+      () => 'the decision was not recorded',
+    );
+    const { recipients, groups } = await compare();
+    assert.deepEqual(
+      [recipients, groups.flatMap(({ examples }) => examples.map((one) => one.recipient))],
+      [1, [clerk]],
+    );
+    await assert.rejects(compare({ organisation: 'first' }), isNotThere);
+    await assert.rejects(town.query('decisions.hits', { organisation: 'first' }), isNotThere);
+    await town.change('policy.discardDraft', { version: version + 1 });
   });
 
   it('treat each other as external: one signs, and the other decrypts and verifies under its own rules', async () => {

@@ -92,12 +92,16 @@ export function DraftNotice({
   );
 }
 
+const reveal = (element: HTMLElement | null): void => void element?.scrollIntoView({ block: 'nearest' });
+
 /** Why the edits could not be saved. */
 export function DraftErrors({ draft }: { draft: Draft }) {
   const { t } = useTranslation();
+  const error = draft.isOutdated ? null : (draft.save.error ?? draft.parseSource.error);
+  if (!error && draft.problems.length === 0) return null;
   return (
-    <>
-      <ErrorNotice error={draft.isOutdated ? null : (draft.save.error ?? draft.parseSource.error)} />
+    <Stack gap="sm" ref={reveal}>
+      <ErrorNotice error={error} />
       {draft.problems.length > 0 && (
         <Notice tone="bad" title={t('rules.problems', { count: draft.problems.length })}>
           {draft.source === undefined && (
@@ -111,7 +115,7 @@ export function DraftErrors({ draft }: { draft: Draft }) {
           )}
         </Notice>
       )}
-    </>
+    </Stack>
   );
 }
 

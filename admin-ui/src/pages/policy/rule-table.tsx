@@ -162,7 +162,8 @@ export function RuleTable({ state, rules, draft, openIndex, onOpen }: RuleTableP
   );
 }
 
-const scrollIntoView = (element: HTMLElement | null): void => element?.scrollIntoView({ block: 'center' });
+const scrollIntoView = (element: HTMLElement | null): void =>
+  void element?.scrollIntoView({ block: 'center' });
 
 /** The column of hit counts, if the operator may see them, and what is missing from it. */
 function useHits({ published }: PolicyState): { columns: Column<Row>[]; warning: string | null } {

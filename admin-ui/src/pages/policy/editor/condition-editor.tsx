@@ -131,7 +131,7 @@ export function ConditionEditor({ condition, commands, onChange, onRemove }: Con
     );
   }
   return (
-    <Group gap="xs">
+    <Group gap="xs" className={remove && 'sg-editor-line'}>
       {kindSelect}
       <ConditionValue
         field={kinds[kind].field}

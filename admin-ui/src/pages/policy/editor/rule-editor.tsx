@@ -6,23 +6,22 @@ import { useTranslation } from 'react-i18next';
 import type { Action, Pass, Rule } from '../../../api/types.ts';
 import { AddButton, IconButton, SubtleButton } from '../../../components/buttons.tsx';
 import { SelectField, TextField } from '../../../components/fields.tsx';
-import { Problems, RowTitle } from '../../../components/text.tsx';
+import { RowTitle } from '../../../components/text.tsx';
 import { ActionFields } from './action-fields.tsx';
 import { ConditionEditor } from './condition-editor.tsx';
 import { withOptional } from './shared-fields.tsx';
 
 const PASSES_MAX = 10; // The rule language's limit.
 
-const lacksValue = (when: Rule['when']): boolean => /:(?:\[\]|"")[,}]/.test(JSON.stringify(when));
+export const lacksValue = (when: Rule['when']): boolean => /:(?:\[\]|"")[,}]/.test(JSON.stringify(when));
 
 interface RuleEditorProps {
   readonly rule: Rule;
   readonly commands: readonly string[];
-  readonly problems: readonly string[];
   onChange(rule: Rule): void;
 }
 
-export function RuleEditor({ rule, commands, problems, onChange }: RuleEditorProps) {
+export function RuleEditor({ rule, commands, onChange }: RuleEditorProps) {
   const { t } = useTranslation();
   return (
     <Stack gap="md">
@@ -55,9 +54,6 @@ export function RuleEditor({ rule, commands, problems, onChange }: RuleEditorPro
           }
         />
       ))}
-      <Problems
-        problems={problems.length > 0 && lacksValue(rule.when) ? [t('rules.valueMissing')] : problems}
-      />
       <Group>
         <AddButton
           variant="subtle"
@@ -131,7 +127,7 @@ function PassEditor({ pass, title, onChange, onRemove }: PassEditorProps) {
         <Stack gap="xs" align="flex-start">
           {pass.actions.map((action, index) => (
             // biome-ignore lint/suspicious/noArrayIndexKey: actions are identified only by position.
-            <Group key={index} gap="xs" className="sg-action">
+            <Group key={index} gap="xs" className="sg-editor-line">
               <SelectField
                 aria-label={t('action.kind')}
                 value={action.do}

@@ -1,5 +1,5 @@
 /** Adds a rule from a template, and edits a rule in the side panel. Every change goes straight into the unsaved edits. */
-import { Button, Group, Menu } from '@mantine/core';
+import { Button, Group, Menu, Stack } from '@mantine/core';
 import { Fragment, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { Rule } from '../../../api/types.ts';
@@ -7,9 +7,9 @@ import { useCan } from '../../../auth/use-session.ts';
 import { AddButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { SidePanel } from '../../../components/side-panel.tsx';
-import { Hint } from '../../../components/text.tsx';
+import { Hint, Problems } from '../../../components/text.tsx';
 import { RuleSetNamesProvider } from './policy-context.ts';
-import { RuleEditor } from './rule-editor.tsx';
+import { lacksValue, RuleEditor } from './rule-editor.tsx';
 import {
   enteredValues,
   positionFor,
@@ -119,26 +119,26 @@ export function RulePanel({ draft, editing, onPublish }: RulePanelProps) {
         </Hint>
       )}
       <RuleSetNamesProvider value={draft.ruleSet}>
-        <RuleEditor
-          rule={rule}
-          commands={Object.keys(commands)}
-          problems={problems}
-          onChange={editing.change}
-        />
+        <RuleEditor rule={rule} commands={Object.keys(commands)} onChange={editing.change} />
       </RuleSetNamesProvider>
-      <ErrorNotice error={draft.save.error} />
-      {draft.problems.some((problem) => draft.ruleOf(problem)?.name !== rule.name) && (
-        <Notice tone="bad" title={t('rules.problemsElsewhere')} />
-      )}
-      <Group justify="flex-end" gap="sm" className="sg-panel-buttons">
-        <SecondaryButton onClick={editing.cancel}>{t('cancel')}</SecondaryButton>
-        <SecondaryButton onClick={editing.close}>{t('rules.done')}</SecondaryButton>
-        {mayPublish && draft.isEdited && !draft.isOutdated && (
-          <Button loading={draft.save.isPending} onClick={onPublish}>
-            {t('rules.publish')}
-          </Button>
+      <Stack gap="xs" className="sg-panel-buttons">
+        <Problems
+          problems={problems.length > 0 && lacksValue(rule.when) ? [t('rules.valueMissing')] : problems}
+        />
+        <ErrorNotice error={draft.save.error} />
+        {draft.problems.some((problem) => draft.ruleOf(problem)?.name !== rule.name) && (
+          <Notice tone="bad" title={t('rules.problemsElsewhere')} />
         )}
-      </Group>
+        <Group justify="flex-end" gap="sm">
+          <SecondaryButton onClick={editing.cancel}>{t('cancel')}</SecondaryButton>
+          <SecondaryButton onClick={editing.close}>{t('rules.done')}</SecondaryButton>
+          {mayPublish && draft.isEdited && !draft.isOutdated && (
+            <Button loading={draft.save.isPending} onClick={onPublish}>
+              {t('rules.publish')}
+            </Button>
+          )}
+        </Group>
+      </Stack>
     </SidePanel>
   );
 }

@@ -103,6 +103,7 @@ describe('the running admin API', () => {
     const topics = [
       'audit',
       'certificates',
+      'decisions',
       'deputies',
       'directory',
       'ediscovery',
@@ -112,6 +113,7 @@ describe('the running admin API', () => {
       'people',
       'policy',
       'queue',
+      'reports',
       'status',
       'tokens',
     ];
