@@ -88,6 +88,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'DomainKeyWithdrawn DomainKeyChangePending DomainKeyChangeApproved DomainKeyChangeRejected DomainKeyForgotten ' +
       'FailoverDrillFinished ' +
       'ChecklistItemDismissed ChecklistItemRestored ReportRecipientsSet MonthlyReportSent ' +
+      'HostPowerRequested RoutePasswordSet ' +
       'PublicRootsConfigured PublicRootsUpdated PublicRootTrusted PublicRootDistrusted ' +
       'PdfPasswordSet:3 ' +
       'FirstUseChosen KeyTrustedOnFirstUse ' +

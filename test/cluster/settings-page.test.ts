@@ -44,7 +44,7 @@ it('moves the settings into the event log', async () => {
   await dialog.getByRole('button', { name: 'Share settings' }).click();
   await dialog.waitFor({ state: 'hidden' });
   await page.getByRole('textbox', { name: 'Search' }).fill('receive.recipientsMax');
-  await page.getByText(/· Whole cluster$/).waitFor();
+  await page.getByRole('cell', { name: 'Whole cluster' }).waitFor();
 });
 
 it('sets an override for one gateway, and warns that it hides a change for the cluster', async () => {
@@ -52,7 +52,7 @@ it('sets an override for one gateway, and warns that it hides a change for the c
   const dialog = page.getByRole('dialog');
   const preview = async (scope: string, value: string): Promise<void> => {
     await page.getByRole('textbox', { name: 'Search' }).fill('receive.recipientsMax');
-    await page.getByRole('button', { name: 'Edit receive.recipientsMax' }).click();
+    await page.getByRole('button', { name: 'YAML: Recipients per message' }).click();
     await dialog.getByLabel('Applies to').selectOption(scope);
     await dialog.getByRole('textbox', { name: 'Value' }).fill(value);
     await dialog.getByRole('button', { name: 'Preview changes' }).click();
@@ -60,8 +60,11 @@ it('sets an override for one gateway, and warns that it hides a change for the c
   };
   await preview('gateway:gw-1', '60');
   await dialog.getByRole('textbox').last().fill('a smaller machine');
-  await dialog.getByRole('button', { name: 'Apply and restart' }).click();
-  await page.getByText(/· Gateway gw-1 · also set for: Whole cluster$/).waitFor();
+  await dialog.getByRole('button', { name: 'Save and restart' }).click();
+  await page
+    .getByRole('row', { name: /also set for: Whole cluster.*Gateway gw-1/ })
+    .first()
+    .waitFor();
   await page.getByText('Up to date').waitFor();
   await look('settings-cluster');
   const { out } = await succeeds(cli(cluster.first.settingsFile, 'config'));

@@ -120,6 +120,9 @@ export const MENU: readonly MenuItem[] = [
   single('users', IconWorld, 'domains', '/domains', 'people.domains', 'guides/operating#mail-domains'),
 
   tabbed('configuration', IconRoute, 'mailFlow', [
+    page('routes', '/mail-flow/routes', 'settings.state', 'guides/mail-flow#routes'),
+    page('listeners', '/mail-flow/listeners', 'settings.state', 'guides/mail-flow#listeners'),
+    page('limits', '/mail-flow/limits', ['door.state', 'settings.state'], 'guides/mail-flow#limits'),
     page('connectionRules', '/mail-flow/door', 'door.state', 'guides/mail-flow#connection-rules'),
     page('cloud', '/mail-flow/cloud', 'cloud.list', 'guides/cloud-mail'),
     page('devices', '/mail-flow/devices', 'devices.list', 'guides/mail-flow#printers-and-applications'),

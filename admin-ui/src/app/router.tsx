@@ -146,6 +146,13 @@ const quarantine = createRoute({
   beforeLoad: () => redirect({ to: '/mails', search: { view: 'quarantine' }, replace: true }),
 });
 
+const systemSettings = createRoute({
+  getParentRoute: () => root,
+  path: '/system/settings',
+  validateSearch: textParams('open'),
+  component: lazy(() => import('../pages/system/settings/settings-page.tsx'), 'SettingsPage'),
+});
+
 /** A path that only leads to the pages below it. */
 const section = <Path extends string>(path: Path) =>
   createRoute({ getParentRoute: () => root, path, component: () => <FirstPage below={path} /> });
@@ -217,6 +224,13 @@ export const router = createRouter({
       'TimeStampsPage',
     ),
     page('/system/backup', () => import('../pages/system/backup/backup-page.tsx'), 'BackupPage'),
+    page('/mail-flow/routes', () => import('../pages/mail-flow/routes/routes-page.tsx'), 'RoutesPage'),
+    page(
+      '/mail-flow/listeners',
+      () => import('../pages/mail-flow/listeners/listeners-page.tsx'),
+      'ListenersPage',
+    ),
+    page('/mail-flow/limits', () => import('../pages/mail-flow/limits/limits-page.tsx'), 'LimitsPage'),
     page('/mail-flow/tls', () => import('../pages/mail-flow/tls/tls-page.tsx'), 'TlsPage'),
     page(
       '/mail-flow/door',
@@ -251,7 +265,7 @@ export const router = createRouter({
     page('/webmail', () => import('../pages/webmail/webmail-page.tsx'), 'WebmailPage'),
     section('/mail-flow'),
     queue,
-    page('/system/settings', () => import('../pages/system/settings/settings-page.tsx'), 'SettingsPage'),
+    systemSettings,
     systemSetup,
     reports,
     page('/mail-flow/cloud', () => import('../pages/mail-flow/cloud/cloud-page.tsx'), 'CloudPage'),

@@ -35,3 +35,7 @@ export function fromWallTime(text: string): number {
   const fits = (atMs: number): boolean => atMs + offsetAt(atMs) === wallMs;
   return fits(before) || !fits(after) ? before : after;
 }
+
+/** The choices of a time zone field. The browser's list lacks UTC and aliases, so they are added. */
+export const timeZonesWith = (current: string): string[] =>
+  [...new Set([current, 'UTC', ...Intl.supportedValuesOf('timeZone')])].filter(Boolean).sort();

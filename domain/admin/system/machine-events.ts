@@ -9,7 +9,12 @@ import type { DrillReport } from './drill-report.ts';
 export const RUN_LEVELS = ['running', 'draining', 'stopped'] as const;
 export type RunLevel = (typeof RUN_LEVELS)[number];
 
+export const POWER_ACTIONS = ['reboot', 'shutdown'] as const;
+export type PowerAction = (typeof POWER_ACTIONS)[number];
+
 export type MachineAction =
+  | { readonly type: 'HostPowerRequested'; readonly action: PowerAction }
+  | { readonly type: 'RoutePasswordSet'; readonly host: string; readonly user: string }
   | { readonly type: 'RunLevelSet'; readonly level: RunLevel }
   | { readonly type: 'ProcessRestarted'; readonly process: string }
   /** A null `level` restores the default. */
@@ -48,6 +53,8 @@ export const machineEventsDecider: Decider<MachineEvent, MachineEvent, null> = {
     RunLevelSet: 1,
     ProcessRestarted: 1,
     LogLevelSet: 1,
+    HostPowerRequested: 1,
+    RoutePasswordSet: 1,
     FailoverDrillFinished: 1,
     ServerCertificateSet: 1,
     ServerCertificateRemoved: 1,

@@ -234,7 +234,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     residentKeys: hsmKeysService(deps),
     timeStamps: timeStampsService({ ...deps, validator }),
     backups: backupService(deps, () => status.status()),
-    system: systemService(deps, status),
+    system: systemService(deps, status, applianceDaemon()),
     serverCertificates: tls.service,
     network: networkService(deps, applianceDaemon()),
     dkim: dkimService(deps),

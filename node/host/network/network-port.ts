@@ -5,6 +5,7 @@
  * cannot. Calls reject with IpcError `refused` (the message is for the operator), or `disconnected` if the service is
  * not running.
  */
+import type { PowerAction } from '#domain/admin/system/machine-events.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { NetworkChange } from './network-change.ts';
@@ -42,6 +43,8 @@ export interface NetworkDaemon {
   keep(request: { id: string }): Promise<void>;
   /** Like `begin`, resolves before anything changes. */
   undo(request: { id: string }): Promise<void>;
+  /** Resolves once systemd has queued the job. */
+  power(request: { action: PowerAction }): Promise<void>;
 }
 
 export function networkClient(socket: string): NetworkDaemon {
@@ -59,5 +62,6 @@ export function networkClient(socket: string): NetworkDaemon {
     begin: (request) => call('begin', request),
     keep: (request) => call('keep', request),
     undo: (request) => call('undo', request),
+    power: (request) => call('power', request),
   };
 }

@@ -26,7 +26,7 @@ interface SavedState {
   readonly last: EndedTrial | null;
 }
 
-export class NetworkTrials implements Omit<NetworkDaemon, 'state'> {
+export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
   readonly #root: string;
   readonly #file: string;
   readonly #log: Log;

@@ -1,19 +1,21 @@
 /**
  * `sealgate network serve --root / --socket PATH`: a root service that changes the host name, addresses, routes, DNS
- * servers and time servers on behalf of the gateway, and nothing else (docs/operations/system.md).
+ * servers and time servers on behalf of the gateway, reboots or shuts down the host, and does nothing else
+ * (docs/operations/system.md).
  *
  * It validates every request and reads nothing that the gateway's user can write, not even `sealgate.yaml`.
  */
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
+import { POWER_ACTIONS } from '#domain/admin/system/machine-events.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import { NetworkRefusal } from './apply-network.ts';
 import { networkChange, TRIAL_SECONDS_MAX } from './network-change.ts';
 import { NetworkTrials } from './network-trials.ts';
-import { readNetwork } from './read-network.ts';
+import { readNetwork, runProgram } from './read-network.ts';
 
 const SOCKET_MODE = 0o660;
 
@@ -28,6 +30,19 @@ function parseParams<T>(schema: z.ZodType<T>, params: unknown): T {
   if (read.success) return read.data;
   throw new NetworkRefusal(
     read.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '),
+  );
+}
+
+const powerSchema = z.strictObject({ action: z.enum(POWER_ACTIONS) });
+const POWER_TARGETS = { reboot: 'reboot.target', shutdown: 'poweroff.target' } as const;
+
+/** Equivalent to `systemctl reboot` (systemctl(1)), but needs neither logind nor CAP_SYS_BOOT. */
+async function power(root: string, params: unknown): Promise<void> {
+  const target = POWER_TARGETS[parseParams(powerSchema, params).action];
+  await runProgram(root, 'systemctl', 'start', '--no-block', '--job-mode=replace-irreversibly', target).catch(
+    (error: Error) => {
+      throw new NetworkRefusal(error.message.trim());
+    },
   );
 }
 
@@ -49,6 +64,7 @@ export async function serveNetwork(args: string[]): Promise<void> {
       begin: (params: unknown) => trials.begin(parseParams(beginSchema, params)),
       keep: (params: unknown) => trials.keep(parseParams(idSchema, params)),
       undo: (params: unknown) => trials.undo(parseParams(idSchema, params)),
+      power: (params: unknown) => power(root, params),
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),
   });

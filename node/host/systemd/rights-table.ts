@@ -134,6 +134,8 @@ function processFolderRights(layout: Layout): FolderRights[] {
     { path: layout.keys, write: ['keys'] },
     { path: layout.hsm, write: ['hsm'] },
     { path: layout.send, write: ['send'] },
+    // The supervisor reports a shared route whose password is missing.
+    { path: layout.routePasswords, write: ['web'], read: ['send'], pass: ['start'] },
     { path: layout.unpacked, write: ['backup'] },
     { path: dirname(layout.modelTexts), write: ['protect', 'web'], isLeftOut: true },
     { path: dirname(layout.decisions), write: ['protect'], read: ['web'], guests: ['keys'], shown: /\.pub$/ },

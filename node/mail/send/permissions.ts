@@ -13,6 +13,7 @@ export function sendPermissions(settings: Settings, layout: Layout): string[] {
   return permissionArguments(settings, {
     read: [
       ...settings.send.routes.map((route) => route.passwordFile),
+      `${layout.routePasswords}/*`,
       settings.send.tlsCaFile,
       settings.fetch.proxy?.passwordFile, // For MTA-STS policies.
       settings.fetch.tlsCaFile,

@@ -15,6 +15,7 @@ import { createRouter, ownListener, retryPolicyFor } from '#node/mail/routing/ma
 import { dialHost } from '#node/mail/smtp-client/dial-host.ts';
 import { tlsLevels } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { watchClock } from '#node/platform/clock/clock-watch.ts';
+import { withStoredPasswords } from '#node/platform/config/route-passwords.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
 import type { OwnSocket } from '#node/platform/ipc/own-socket.ts';
@@ -123,7 +124,9 @@ export async function startSending(
   const deliveryScheduler = scheduler({
     ...common,
     isHalted: () => runLevel() === 'stopped' || runner.hasBacklog(),
-    routeOf: webmail.before(clouds.before(createRouter(send.routes, ownListener(settings.receive)))),
+    routeOf: webmail.before(
+      clouds.before(createRouter(withStoredPasswords(settings), ownListener(settings.receive))),
+    ),
     openBox,
     pathOf,
     destination: { dial, connectionSettings, connectionsMax, providerOf, noteSession, now, log },

@@ -10,6 +10,7 @@
 import { createHmac } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
 import { type ConnectionOptions, connect, TLSSocket } from 'node:tls';
+import { withoutNodeAdvice } from '#node/platform/fetch/trust-options.ts';
 import { type ReplyReader, replyReader } from './reply-reader.ts';
 import { HANDSHAKE_FAILED, LOOP_TEXT, LOOPS_BACK, SessionError } from './session-error.ts';
 import { NO_STARTTLS } from './tls/tls-failure.ts';
@@ -173,7 +174,7 @@ function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionO
     tlsSocket.on('error', (error: NodeJS.ErrnoException) => {
       const { code = '', message } = error;
       if (NETWORK_ERRORS.has(code)) fail(new SessionError('closed', message));
-      else fail(new SessionError('tls', `${HANDSHAKE_FAILED}: ${message}`, null, code));
+      else fail(new SessionError('tls', `${HANDSHAKE_FAILED}: ${withoutNodeAdvice(message)}`, null, code));
     });
     tlsSocket.once('close', onClose);
     tlsSocket.once('secureConnect', () => {

@@ -20,6 +20,7 @@ const RANGE = 'is not an IP address or a range such as 192.0.2.0/24';
 export function withoutIgnored(
   settings: Settings,
   rawValueAt: (path: Path) => unknown,
+  hasStoredPassword: (route: Route) => boolean,
   report: Report,
 ): Settings {
   const { send, web, portal, publish, fetch } = settings;
@@ -38,7 +39,8 @@ export function withoutIgnored(
       routes: send.routes.flatMap((route, i) => {
         const path = ['send', 'routes', i];
         const hasPort = rawValueAt([...path, 'port']) !== undefined;
-        if (settings.shared?.includes('send.routes') && route.user !== undefined && !route.passwordFile)
+        const needsPassword = route.user !== undefined && !route.passwordFile;
+        if (settings.shared?.includes('send.routes') && needsPassword && !hasStoredPassword(route))
           report([...path, 'user'], missingPassword(route));
         return expandRoute(
           withValidFallbackHosts(withParsedHost(route, hasPort, path, report), path, report),
@@ -65,7 +67,7 @@ function missingPassword(route: Route): string {
     { ...passwordTarget(route), passwordFile: 'FILE' },
     { collectionStyle: 'flow', lineWidth: 0 },
   );
-  return `this gateway has no password for the route, so its mail stays in the queue: add ${row.trim()} to send.credentials in sealgate.yaml`;
+  return `this gateway has no password for the route, so its mail stays in the queue: add ${row.trim()} to send.credentials in sealgate.yaml, or enter the password in the admin UI`;
 }
 
 /** `domain: a.example, b.example` expands to two routes. */

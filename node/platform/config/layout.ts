@@ -23,6 +23,8 @@ function pathsUnder(root: string) {
     sharedSettings: at('levels', 'shared-settings.json'),
     /** Uploaded and ACME certificates with their keys. Written by `web`; each server reads its own. */
     serverCertificates: at('tls'),
+    /** The passwords of routes that operators have entered. Written by `web`, read by `send`. */
+    routePasswords: at('route-passwords'),
     /** The event log and vault (LevelDB), the head file, and this gateway's signing key. Only `ledger`. */
     ledger: at('ledger'),
     ledgerSocket: at('run', 'ledger.sock'),

@@ -15,6 +15,7 @@ import { mergeShared, withCredentials } from './merge-shared.ts';
 import { findOpenRelay } from './never-inside.ts';
 import { TextFileError } from './read-text-file.ts';
 import { readYaml } from './read-yaml.ts';
+import { hasStoredPassword } from './route-passwords.ts';
 import { findServiceConflict } from './service-conflict.ts';
 import { type IgnoredSetting, type Settings, settingsSchema } from './settings.ts';
 import { SettingsError } from './settings-error.ts';
@@ -44,11 +45,12 @@ function rejectUnshareable(
     throw new SettingsError(`shared setting ${entry}: only ${SETTINGS_FILE} can set this`);
 }
 
-/** `name` is the file name for error messages. `sharedIn` receives the data folder as the file names it. */
+/** `name` is the file name for error messages. `dataFolder` resolves the data folder as the file names it. */
 function parseSettings(
   text: string,
   name: string,
-  sharedIn: (data: string) => readonly SharedValue[],
+  dataFolder: (data: string) => string,
+  values?: readonly SharedValue[],
 ): Settings {
   const yaml = readYaml(text, { isLenient: true });
   if ('problems' in yaml)
@@ -56,8 +58,8 @@ function parseSettings(
       yaml.problems.map(({ line, message }) => `${name}:${line}: ${message}`).join('\n'),
     );
   const written = yaml.value ?? {};
-  const data = settingsSchema.shape.data.safeParse(valueAt(written, ['data'])).data ?? '';
-  const { merged, names: shared } = mergeShared(written, sharedIn(data));
+  const data = dataFolder(settingsSchema.shape.data.safeParse(valueAt(written, ['data'])).data ?? '');
+  const { merged, names: shared } = mergeShared(written, values ?? readSharedFile(data).values);
   const placeOf = (path: readonly PropertyKey[], unknownKey: readonly string[] = []): string => {
     const [entry, fullPath] = [path.join('.') || '(top)', [...path, ...unknownKey]];
     const isShared = shared.some((known) => `${fullPath.join('.')}.`.startsWith(`${known}.`));
@@ -79,6 +81,7 @@ function parseSettings(
     const settings = withoutIgnored(
       withCredentials({ ...parsed.data, ...(shared.length > 0 && { shared }) }),
       (path) => valueAt(merged, path),
+      (route) => hasStoredPassword(data, route),
       (path, problem) => {
         ignored.push({ place: placeOf(path), problem });
       },
@@ -101,9 +104,9 @@ export function loadSettings(file: string | undefined, dataDir: string | undefin
   const path = resolve(file ?? SETTINGS_FILE);
   if (!existsSync(path)) {
     if (file) throw new SettingsError(`${file}: no such file`);
-    const sharedIn = (data: string) => readSharedFile(resolve(dataDir ?? data)).values;
-    const { ignored, warnings, ...settings } = parseSettings('tryOut: true', SETTINGS_FILE, sharedIn);
-    return { ...withDemoRoute(settings), data: resolve(dataDir ?? settings.data) };
+    const dataFolder = (data: string): string => resolve(dataDir ?? data);
+    const { ignored, warnings, ...settings } = parseSettings('tryOut: true', SETTINGS_FILE, dataFolder);
+    return { ...withDemoRoute(settings), data: dataFolder(settings.data) };
   }
   const name = file ?? SETTINGS_FILE;
   return settingsOfText(readSettingsText(path, name), path, name, dataDir);
@@ -118,7 +121,7 @@ export function settingsOfText(
   shared?: readonly SharedValue[],
 ): Settings {
   const dataFolder = (data: string): string => (dataDir ? resolve(dataDir) : resolve(path, '..', data));
-  const read = parseSettings(text, name, (data) => shared ?? readSharedFile(dataFolder(data)).values);
+  const read = parseSettings(text, name, dataFolder, shared);
   const { ignored = [] } = read;
   const settings = withAbsolutePaths(join(path, '..'), settingsSchema, read);
   const encodingProblem = lossIn(read);

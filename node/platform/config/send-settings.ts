@@ -35,7 +35,7 @@ const limits = {
   mailsPerMinute: positive.optional(),
 };
 
-const route = z.strictObject({
+export const routeSettings = z.strictObject({
   /** Matches the recipient: a domain, `.example.org` for its subdomains, an address, a pattern with `*`, or `*` for all others. */
   domain: z.string().min(1),
   /** A host name or address, `mx:example.net` for that domain's MX hosts, or `mx:*` for those of the recipient's domain. */
@@ -55,7 +55,7 @@ const route = z.strictObject({
 });
 
 /** The password for routes that have exactly these values, and no `passwordFile`. `domain` counts only with an `mx:` host. */
-const credentials = route
+const credentials = routeSettings
   .pick({ host: true, otherHosts: true, port: true, tls: true })
   .extend({ domain: z.string().min(1).optional(), user: z.string(), passwordFile: filePath });
 
@@ -69,7 +69,7 @@ const provider = z.strictObject({
 export const sendSettings = z
   .strictObject({
     /** The first matching route overrides DNS. */
-    routes: z.array(route).default([]),
+    routes: z.array(routeSettings).default([]),
     /** This machine's passwords for shared routes. */
     credentials: z.array(credentials).optional(),
     /** Limits shared by all domains that these servers handle. */

@@ -2,9 +2,10 @@
  * This gateway's run level, in a file that `web` writes and that `receive`, `protect` and `send` follow. The default is
  * `running`.
  */
+import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { RUN_LEVELS, type RunLevel } from '#domain/admin/system/machine-events.ts';
+import { POWER_ACTIONS, RUN_LEVELS, type RunLevel } from '#domain/admin/system/machine-events.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { publishedFile } from '#node/platform/files/published-file.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
@@ -16,6 +17,8 @@ const schema = z.object({
   sinceMs: z.number(),
   /** A failover drill sets this, after which the level no longer applies. */
   untilMs: z.number().optional(),
+  /** The gateway drains before this action. The level ends with the next boot. */
+  power: z.enum(POWER_ACTIONS).optional(),
   actor: z.string(),
   reason: z.string(),
 });
@@ -24,11 +27,15 @@ export type SetRunLevel = z.infer<typeof schema>;
 const fileOf = ({ levels }: Layout): string => join(levels, 'run.json');
 const parse = (text: string): SetRunLevel => schema.parse(JSON.parse(text));
 
+const POWER_MS_MAX = 600_000; // If the host is still up by then, the request was lost.
+
 /** A clock that is set back also ends a temporary level, rather than extending it. */
-const unlessExpired = (set: SetRunLevel | null | undefined): SetRunLevel | null =>
-  set?.untilMs !== undefined && (Date.now() >= set.untilMs || Date.now() < set.sinceMs)
-    ? null
-    : (set ?? null);
+function unlessExpired(set: SetRunLevel | null | undefined): SetRunLevel | null {
+  if (!set) return null;
+  // A level that is older than the uptime was set before the last boot.
+  const untilMs = set.power ? set.sinceMs + Math.min(POWER_MS_MAX, uptime() * 1000) : set.untilMs;
+  return untilMs !== undefined && (Date.now() >= untilMs || Date.now() < set.sinceMs) ? null : set;
+}
 
 export const writeRunLevel = (layout: Layout, set: SetRunLevel): void =>
   writeDurable(fileOf(layout), JSON.stringify(set));

@@ -20,10 +20,51 @@ describe('the connection rules page', () => {
   });
   after(() => stage?.dispose());
 
-  it('describes the rules, and shows the limits with their source', async () => {
+  const field = (name: string) => page.getByRole('dialog').getByRole('textbox', { name, exact: true });
+  const row = (text: string) => page.getByRole('row').filter({ hasText: text });
+  async function save(): Promise<void> {
+    await field('Reason').fill('a test');
+    await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
+  }
+
+  it('describes the rules', async () => {
     await page.goto(`${web.url}/mail-flow/door`);
     await page.getByText('Allowed senders: scanner@example.org').waitFor();
-    await page.getByText('Recipients per message: 200').waitFor();
+  });
+
+  it('blocks an IP address with a form, ahead of the other rules', async () => {
+    await page.getByRole('button', { name: 'Add rule' }).click();
+    await field('Name').fill('Spammer');
+    await page.getByRole('dialog').getByLabel('Connection', { exact: true }).selectOption('refuse');
+    await field('Client IP addresses').fill('198.51.100.300');
+    await save();
+    await page.getByText('“198.51.100.300” is not an IP address').waitFor();
+    await stage.check('connection rule');
+    await field('Client IP addresses').fill('198.51.100.30');
+    await save();
+    await page
+      .getByRole('row')
+      .nth(1)
+      .filter({ hasText: 'Client 198.51.100.30' })
+      .filter({ hasText: 'Reject' })
+      .waitFor();
+    await stage.check('connection rules table');
+  });
+
+  it('moves a rule, keeps its other keys, and warns before rejecting recent senders', async () => {
+    await page.getByRole('button', { name: 'Edit: Scanner in the hall' }).click();
+    await field('Name').fill('Own mail server');
+    await page.getByLabel('Position').selectOption({ label: 'First' });
+    await save();
+    await page.getByText('1204 messages from 192.0.2.10 on inside').waitFor();
+    await page.getByLabel('Save even though').check();
+    await save();
+    await page
+      .getByRole('row')
+      .nth(1)
+      .filter({ hasText: 'Own mail server' })
+      .filter({ hasText: 'At most 20 messages per minute' })
+      .waitFor();
   });
 
   it('shows the replies that a client would get', async () => {
@@ -33,7 +74,7 @@ describe('the connection rules page', () => {
   });
 
   it('saves rules only after validation, and warns before locking out the internal mail server', async () => {
-    await page.getByRole('button', { name: 'Edit rules' }).click();
+    await page.getByRole('button', { name: 'Edit as YAML' }).click();
     const dialog = page.getByRole('dialog');
     const save = dialog.getByRole('button', { name: 'Save' });
     await dialog.getByLabel('Reason').fill('a new rule');
@@ -49,34 +90,36 @@ describe('the connection rules page', () => {
     await stage.shot('connection rules');
     await dialog.getByLabel('Save even though').check();
     await save.click();
-    await page.getByText('Reject connections').waitFor();
+    await row('All clients').getByText('Reject').waitFor();
   });
 
   it('changes a limit and resets it to the value from the file', async () => {
+    await page.getByRole('link', { name: 'Limits', exact: true }).click();
     for (const [value, shown] of [
-      ['50', 'Maximum message size (MB): 50'],
-      ['', 'Maximum message size (MB): 100'],
+      ['50', /50 MB.*Set here/],
+      ['', /100 MB.*Gateway settings/],
     ] as const) {
-      await page.getByRole('button', { name: 'Edit: Maximum message size (MB)' }).click();
-      await page.getByLabel('Value').fill(value);
-      await page.getByLabel('Reason').fill('large plans');
-      await stage.accessible('limit');
-      await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
-      await page.getByText(shown).waitFor();
+      await page.getByRole('button', { name: 'Edit: Receiving' }).click();
+      await field('Maximum message size (MB)').fill(value);
+      await stage.accessible('limits');
+      await save();
+      await row('Maximum message size').filter({ hasText: shown }).waitFor();
     }
+    await row('Concurrent connections').filter({ hasText: 'Gateway settings' }).waitFor();
   });
 
   it('reads a typed dot as a thousands separator in a count, and as a decimal point in a size', async () => {
-    for (const [limit, typed, shown] of [
-      ['Recipients per message', '1.000', '1,000'],
-      ['Maximum message size (MB)', '2.5', '2.5'],
+    await page.getByRole('button', { name: 'Edit: Receiving' }).click();
+    for (const [limit, typed] of [
+      ['Recipients per message', '1.000'],
+      ['Maximum message size (MB)', '2.5'],
     ] as const) {
-      await page.getByRole('button', { name: `Edit: ${limit}` }).click();
-      await page.getByLabel('Value').clear();
-      await page.getByLabel('Value').pressSequentially(typed);
-      await page.getByLabel('Reason').fill('newsletter');
-      await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
-      await page.getByText(`${limit}: ${shown}`).waitFor();
+      await field(limit).clear();
+      await field(limit).pressSequentially(typed);
     }
+    await stage.shot('limits dialog');
+    await save();
+    await row('Recipients per message').getByText('1,000').waitFor();
+    await row('Maximum message size').getByText('2.5 MB').waitFor();
   });
 });

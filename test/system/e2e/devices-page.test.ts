@@ -33,14 +33,15 @@ describe('the devices and relays page', () => {
     await stage.accessible('a new device');
     await stage.shot('device-new');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
-    const line = page.locator('.sg-row', { hasText: 'door-camera' });
+    const line = page.getByRole('row').filter({ hasText: 'door-camera' });
     await line.getByText('No credentials yet').waitFor();
-    await line.getByRole('button', { name: 'New password' }).click();
+    await line.getByRole('button', { name: 'Actions' }).click();
+    await page.getByRole('menuitem', { name: 'New password' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'New password' }).click();
     await page.getByText('kq7m-2xhd-f9wa-p3ce-7mzt').waitFor();
     await stage.shot('device-password');
     await page.getByRole('dialog').locator('button', { hasText: 'Close' }).click();
-    await line.getByText('Authenticates by password').waitFor();
+    await line.getByText('password', { exact: true }).waitFor();
     assert.deepEqual(stage.complaints, []);
   });
 });

@@ -91,6 +91,11 @@ describe('the first run', () => {
   });
 
   it('checks the host name and the domains in DNS, and resumes where it left off', async () => {
+    await fill('Host name', 'gw postfix');
+    await press('Next');
+    await sees('Enter a fully qualified host name without spaces');
+    assert.equal(await page.getByRole('textbox', { name: 'Host name' }).getAttribute('aria-invalid'), 'true');
+    assert.equal(await page.getByText('answers.hostname').count(), 0);
     await fill('Host name', HOST);
     await press('Test');
     await sees(`${HOST} was not found in DNS`);
@@ -156,7 +161,7 @@ describe('the first run', () => {
     await fill('Board and HR senders', 'ceo@postfix.example');
     await next('Review the changes');
     await sees('“Acme Mail CA” replaces the current CA');
-    assert.equal(await page.getByText('receive.listeners').count(), 0);
+    assert.equal(await page.getByText('SMTP listeners').count(), 0);
     await page.getByRole('radio', { name: 'Yes: deliver real mail' }).check();
     await sees('Mail is delivered for real');
     await sees(`Outgoing mail is sent through the smart host 127.0.0.1, port ${relay.port}.`);
@@ -248,14 +253,14 @@ describe('the first run', () => {
   it('changes a setting in the admin UI, and reports when it was rolled back', async () => {
     await page.getByRole('link', { name: 'Settings', exact: true }).click();
     await page.getByRole('textbox', { name: 'Search' }).fill('web.');
-    await press('Edit web.crl');
+    await press('Edit: CRL distribution point');
     await fill('Value', `port: ${relay.port}`);
     await press('Preview changes');
     await page.getByRole('dialog').getByText('New', { exact: true }).waitFor();
     await page.getByRole('dialog').getByRole('textbox').last().fill('another port');
     if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, 'settings-change.png') });
-    await press('Apply and restart');
-    await sees(/failed to start with web.crl.*in use by another program/);
+    await press('Save and restart');
+    await sees(/failed to start with CRL distribution point.*in use by another program/);
     await look('settings');
     assert.deepEqual(faults, []);
   });

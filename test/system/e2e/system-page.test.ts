@@ -70,6 +70,18 @@ describe('the system pages', () => {
     assert.equal(lastCommand(), 'machine receive remove own');
   });
 
+  it('shut down a gateway that the cluster needs only after confirmation', async () => {
+    await page.goto(`${stage.web.url}/system/machines`);
+    await press('Shut down');
+    const dialog = page.getByRole('dialog');
+    await dialog.getByLabel('Reason').fill('moving racks');
+    await dialog.getByRole('textbox').last().fill('gateway-1');
+    assert.ok(await dialog.getByRole('button', { name: 'Shut down' }).isDisabled());
+    await dialog.getByLabel('Continue without a majority').check();
+    await confirm('Shut down');
+    assert.equal(lastCommand(), 'machine gateway-1 power shutdown true');
+  });
+
   it('drain a gateway, show what is left, and restart a process', async () => {
     await page.getByRole('link', { name: 'Gateways' }).click();
     await press('Drain');

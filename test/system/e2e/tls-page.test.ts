@@ -15,7 +15,7 @@ describe('the outgoing TLS page', () => {
     await page.getByRole('link', { name: 'Mail flow' }).click();
     await page.getByRole('link', { name: 'Outbound TLS' }).click();
     await page.getByText('The certificate has expired').waitFor();
-    await page.getByText('Reported by Google Inc., Microsoft Corporation').waitFor();
+    await page.getByText('Google Inc., Microsoft Corporation').waitFor();
     await page.getByLabel('Domain or address').fill('partner.example');
     await page.getByRole('button', { name: 'Check', exact: true }).click();
     await page.getByText('mx1.partner.example').waitFor();

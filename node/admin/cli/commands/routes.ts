@@ -5,9 +5,18 @@ import { parseMailbox } from '#domain/formats/address/address.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import type { Output } from '#node/admin/client/api.ts';
 import { explainRoute, type RouteExplanation } from '#node/mail/routing/explain-route.ts';
-import { arg, type Commands, command, option, UsageError } from '../core/command.ts';
+import { routeDomain } from '#node/platform/config/written-settings.ts';
+import {
+  arg,
+  type Commands,
+  command,
+  option,
+  optionalReason,
+  required,
+  UsageError,
+} from '../core/command.ts';
 import { type Columns, type Lines, plural, singleLines, table } from '../core/output.ts';
-import { integer } from '../core/values.ts';
+import { integer, passwordFile } from '../core/values.ts';
 
 const DNS_TIMEOUT_MS = 3000;
 
@@ -47,6 +56,35 @@ export const commands: Commands = {
         `at most ${route.connectionsMax} connections${route.mailsPerMinute === null ? '' : `, ${route.mailsPerMinute} messages per minute`}`,
         `retried after ${route.retryAfterMs.map(formatDuration).join(', ')}; expires after ${formatDuration(route.lifetimeMs)}`,
       );
+    },
+  }),
+
+  'routes set-password': command({
+    summary: 'Store the SMTP AUTH password of a route on every gateway',
+    details: 'The route must have a user and no passwordFile. The password applies to the next connection.',
+    args: { domain: arg('DOMAIN') },
+    options: {
+      passwordFile: required(passwordFile, 'File that contains the password'),
+      reason: optionalReason,
+    },
+    async run({ api, settings, print }, { domain, passwordFile: password, reason }) {
+      const route = settings.send.routes.find((row) => row.domain === routeDomain(domain));
+      if (route?.user === undefined) throw new UsageError(`there is no route for ${domain} that has a user`);
+      if (route.passwordFile)
+        throw new UsageError(`this route reads its password from ${route.passwordFile}`);
+      const { host, otherHosts, port, tls, user } = route;
+      const result = await api.settings.setRoutePassword.mutate({
+        host,
+        otherHosts,
+        port,
+        tls,
+        user,
+        password,
+        reason,
+      });
+      const missing = result.missingOn.join(', ');
+      print(result, missing === '' ? 'stored' : `stored, but not on ${missing}: try again later`);
+      return missing === '';
     },
   }),
 

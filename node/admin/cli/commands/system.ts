@@ -77,6 +77,17 @@ function formatInstalled(
   ];
 }
 
+const powerCommand = (action: Input<'system.power'>['action'], summary: string, done: string) =>
+  command({
+    summary,
+    details: 'For the disk image and the Debian package. The gateway first drains for up to 45 seconds.',
+    options: { gateway, force: flag('Proceed even if the cluster would lose its majority'), reason },
+    async run({ api, print }, input) {
+      await api.system.power.mutate({ action, ...input });
+      print({ action }, done);
+    },
+  });
+
 export const commands: Commands = {
   start: command({ summary: 'Run the gateway', options: serviceOptions }),
   run: command({
@@ -121,6 +132,9 @@ export const commands: Commands = {
       print({ done: true }, input.process === 'web' ? 'it restarts in a moment' : 'restarted');
     },
   }),
+
+  'system reboot': powerCommand('reboot', 'Reboot the host', 'the host is rebooting'),
+  'system shutdown': powerCommand('shutdown', 'Shut down the host', 'the host is shutting down'),
 
   'system log-level': command({
     summary: 'Change the log level of all processes temporarily',

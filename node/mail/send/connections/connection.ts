@@ -3,6 +3,7 @@
  *
  * `openConnection` rejects with `ConnectionError`. `deliver` never rejects; it returns a result for every recipient.
  */
+import { existsSync } from 'node:fs';
 import { isIP } from 'node:net';
 import type { Readable } from 'node:stream';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
@@ -142,7 +143,7 @@ async function authenticate(session: SmtpSession, spec: DestinationSpec): Promis
   // Sending a password unencrypted requires an explicit `tls: none` (RFC 4954 §9).
   if (tlsOf(session) === null && spec.tls !== 'none') throw new Error('no TLS, so the password is not sent');
   // Repeated failures could lock the account for the other gateways too.
-  if (spec.passwordFile === null && !spec.tenant)
+  if (spec.passwordFile === null ? !spec.tenant : !existsSync(spec.passwordFile))
     throw new Error(`this gateway has no password for ${spec.user}`);
   // Editors add trailing newlines.
   const password =

@@ -1,9 +1,8 @@
 /** The cloud mail servers connected to the gateway, with the setup status of each. */
 
-import { Group } from '@mantine/core';
 import { IconCloud } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { Link, useNavigate } from '@tanstack/react-router';
+import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -11,9 +10,10 @@ import type { CloudServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
 import { EmptyList, PageHeader } from '../../../components/layout.tsx';
-import { ListCard } from '../../../components/lists.tsx';
+import { TextLink } from '../../../components/links.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Hint, ItemTitle, StatusBadge } from '../../../components/text.tsx';
+import { StatusBadge } from '../../../components/text.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
 import { CLOUD_KEY } from './cloud-step.tsx';
 
@@ -24,6 +24,7 @@ export function CloudPage() {
   const [adding, setAdding] = useState(false);
   const query = useQuery({ queryKey: CLOUD_KEY, queryFn: () => api.cloud.list.query() });
   const add = can('cloud.add') && <AddButton onClick={() => setAdding(true)}>{t('cloud.add')}</AddButton>;
+  const stateOf = ({ returns }: CloudServerRow): string => t(returns ? 'cloud.inUse' : 'cloud.beingSetUp');
   return (
     <>
       <PageHeader
@@ -33,11 +34,34 @@ export function CloudPage() {
       />
       <QueryResult query={query}>
         {(servers) => (
-          <ListCard
+          <DataTable
             name={t('cloud.title')}
             rows={servers}
-            columns={[{ label: t('list.name'), value: (row) => row.name }]}
-            renderRow={(server) => <CloudItem key={server.name} server={server} />}
+            rowKey={({ name }) => name}
+            columns={[
+              {
+                label: t('list.name'),
+                value: ({ name }) => name,
+                render: ({ name }) => (
+                  <TextLink inherit to="/mail-flow/cloud/$name" params={{ name }}>
+                    {name}
+                  </TextLink>
+                ),
+              },
+              {
+                label: t('cloud.provider'),
+                value: ({ settings }) => t(`cloud.kind.${settings.kind}`),
+                filter: true,
+              },
+              { label: t('nav.page.domains'), value: ({ settings }) => settings.domains.join(', ') },
+              {
+                label: t('list.state'),
+                value: stateOf,
+                render: (row) => (
+                  <StatusBadge tone={row.returns ? 'good' : 'calm'}>{stateOf(row)}</StatusBadge>
+                ),
+              },
+            ]}
             empty={<EmptyList icon={IconCloud} topic="cloud.none" action={add} />}
           />
         )}
@@ -50,24 +74,5 @@ export function CloudPage() {
         />
       )}
     </>
-  );
-}
-
-function CloudItem({ server: { name, settings, returns: hasReturnRoute } }: { server: CloudServerRow }) {
-  const { t } = useTranslation();
-  return (
-    <Link to="/mail-flow/cloud/$name" params={{ name }} className="sg-row-link">
-      <Group justify="space-between" gap="xs">
-        <div style={{ minWidth: 0 }}>
-          <ItemTitle>{name}</ItemTitle>
-          <Hint long>
-            {t(`cloud.kind.${settings.kind}`)} · {settings.domains.join(', ')}
-          </Hint>
-        </div>
-        <StatusBadge tone={hasReturnRoute ? 'good' : 'calm'}>
-          {t(hasReturnRoute ? 'cloud.inUse' : 'cloud.beingSetUp')}
-        </StatusBadge>
-      </Group>
-    </Link>
   );
 }

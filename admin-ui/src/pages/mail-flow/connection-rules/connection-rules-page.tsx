@@ -1,33 +1,44 @@
-/** The connection rules, global limits and a rule test. */
+/** The connection rules, and a test of what they do with a connection. */
 
 import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RulesTestResult } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { StackForm } from '../../../components/forms.tsx';
 import { PageHeader, Surface } from '../../../components/layout.tsx';
+import { ButtonLink } from '../../../components/links.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
-import { LimitsCard } from './limits-card.tsx';
 import { RulesCard } from './rules-card.tsx';
 
 export function ConnectionRulesPage() {
   const { t } = useTranslation();
+  const can = useCan();
   const query = useQuery({ queryKey: ['connection-rules'], queryFn: () => api.door.state.query() }); // legacy name
   return (
     <>
-      <PageHeader title={t('connectionRules.title')} lead={t('connectionRules.lead')} />
+      <PageHeader
+        title={t('connectionRules.title')}
+        lead={t('connectionRules.lead')}
+        actions={
+          can('mails.list') && (
+            <ButtonLink variant="default" to="/mails" search={{ view: 'rejected' }}>
+              {t('connectionRules.showRejected')}
+            </ButtonLink>
+          )
+        }
+      />
       <QueryResult query={query}>
         {(state) => (
           <>
             <RulesCard state={state} />
             <TestCard listeners={state.listeners.map(({ name }) => name)} />
-            <LimitsCard limits={state.limits} />
           </>
         )}
       </QueryResult>

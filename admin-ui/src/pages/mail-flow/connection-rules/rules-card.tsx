@@ -1,46 +1,160 @@
-/** The connection rules, in evaluation order. */
-import { Checkbox, Group, Textarea } from '@mantine/core';
-import { IconPlugConnected } from '@tabler/icons-react';
+/** The connection rules, in evaluation order, with a form for one rule and a YAML editor for all of them. */
+import { Checkbox, Textarea } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { TextError } from '../../../api/error-text.ts';
+import { invalidate } from '../../../api/query-client.ts';
 import type { ConnectionRule, ConnectionRulesState, RulesCheck } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { ActionButton, RowButton } from '../../../components/buttons.tsx';
+import { ActionButton, SubtleButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { EmptyList, Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
+import { StatusBadge } from '../../../components/text.tsx';
+import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
+import type { Field } from '../forms/record.ts';
+import { type RecordList, RecordTable, type RowChange, SaveWarning } from '../forms/record-list.tsx';
+
+const advanced = (path: string, kind: Field['kind'], more: Partial<Field> = {}): Field => ({
+  path,
+  kind,
+  isAdvanced: true,
+  ...more,
+});
+
+const FIELDS: readonly Field[] = [
+  { path: 'name', kind: 'text', required: true },
+  { path: 'connect', kind: 'choice', choices: ['', 'refuse', 'later'] },
+  { path: 'peers', kind: 'list', syntax: 'range' },
+  { path: 'listeners', kind: 'lines' },
+  { path: 'senders.refused', kind: 'lines' },
+  { path: 'senders.allowed', kind: 'lines' },
+  advanced('recipients.refused', 'lines'),
+  advanced('recipients.allowed', 'lines'),
+  advanced('tls', 'choice', { choices: ['', 'required'] }),
+  ...['connections', 'mails', 'recipients'].map((what) =>
+    advanced(`perMinute.${what}`, 'number', { max: 1_000_000 }),
+  ),
+];
+
+const CONDITIONS = ['peers', 'listeners', 'localAddresses', 'localPorts'] as const;
+
+/** Whether `earlier` matches every connection that `rule` matches. Ranges are compared as written. */
+const shadows = (earlier: ConnectionRule, rule: ConnectionRule): boolean =>
+  CONDITIONS.every((key) => {
+    const wider: readonly unknown[] | undefined = earlier[key];
+    return wider === undefined || rule[key]?.every((item) => wider.includes(item));
+  });
+
+/** A rule for particular clients goes first, and any other goes ahead of those that would hide it. */
+function positionOf(rule: ConnectionRule, others: readonly ConnectionRule[]): number {
+  const index = rule.peers ? 0 : others.findIndex((other) => shadows(other, rule));
+  return index < 0 ? others.length : index;
+}
+
+async function saveRules(
+  { rows, reason, isConfirmed }: RowChange<ConnectionRule>,
+  version: number,
+  t: TFunction,
+): Promise<void> {
+  const result = await api.door.setRules // legacy name
+    .mutate({ source: JSON.stringify(rows), version, anyway: isConfirmed, reason })
+    .finally(() => invalidate(['connection-rules']));
+  if (result.done) return toast(t('record.saved'));
+  if (result.problems.length > 0) {
+    const cause = result.problems.map(({ path, message }) => `${path}: ${message}`).join('\n');
+    throw new TextError('connectionRules.invalid', { cause });
+  }
+  throw new SaveWarning((checked, setChecked) => (
+    <>
+      <CheckResult result={result} />
+      <Checkbox
+        label={t('connectionRules.anyway')}
+        checked={checked}
+        onChange={(event) => setChecked(event.currentTarget.checked)}
+      />
+    </>
+  ));
+}
 
 export function RulesCard({ state }: { state: ConnectionRulesState }) {
   const { t } = useTranslation();
-  const can = useCan();
-  const [editing, setEditing] = useState(false);
-  const edit = can('door.setRules') ? (
-    <RowButton onClick={() => setEditing(true)}>{t('connectionRules.edit')}</RowButton>
-  ) : undefined;
+  const canEdit = useCan()('door.setRules');
+  const [editing, setEditing] = useState<ConnectionRulesState | null>(null);
+  const { rules, version } = state;
+  const listeners = state.listeners.map(({ name }) => name);
+  const list: RecordList<ConnectionRule> = {
+    ...{
+      topic: 'connectionRules.form',
+      rows: rules,
+      fields: FIELDS,
+      blank: {},
+      canEdit,
+      isOrdered: true,
+      positionOf,
+    },
+    labelOf: ({ name }) => name,
+    problems(rule, others, _texts, old) {
+      const twin = !old && others.find((other) => shadows(other, rule) && shadows(rule, other));
+      return {
+        name: others.some(({ name }) => name === rule.name) && t('record.problem.nameTaken'),
+        peers: twin && t('connectionRules.sameClients', { name: twin.name }),
+        listeners:
+          rule.listeners?.some((name) => !listeners.includes(name)) &&
+          t('connectionRules.unknownListener', { names: listeners.join(', ') }),
+      };
+    },
+    save: (change) => saveRules(change, version, t),
+  };
+  const isUnused = (rule: ConnectionRule): boolean =>
+    rules.slice(0, rules.indexOf(rule)).some((earlier) => shadows(earlier, rule));
+  const actionOf = (rule: ConnectionRule): string =>
+    t(`connectionRules.form.choice.connect.${rule.connect ?? 'unset'}`);
   return (
-    <Surface title={t('connectionRules.rules')} aside={edit} flush>
-      {state.rules.length === 0 && <EmptyList icon={IconPlugConnected} topic="connectionRules.none" />}
-      {state.rules.map((rule, index) => (
-        <div key={rule.name} className="sg-row">
-          <Group gap="xs" wrap="nowrap" align="baseline">
-            <Hint>{index + 1}</Hint>
-            <RowTitle long>{rule.name}</RowTitle>
-          </Group>
-          <Hint long>{describeMatch(rule, t)}</Hint>
-          {describeEffects(rule, t).map((effects) => (
-            <LongText key={effects}>{effects}</LongText>
-          ))}
-        </div>
-      ))}
-      {editing && <RulesDialog state={state} onClose={() => setEditing(false)} />}
-    </Surface>
+    <>
+      <RecordTable
+        list={list}
+        aside={
+          canEdit && (
+            <SubtleButton onClick={() => setEditing(state)}>{t('connectionRules.edit')}</SubtleButton>
+          )
+        }
+        columns={[
+          {
+            label: t('list.name'),
+            value: list.labelOf,
+            render: (rule) => (
+              <>
+                {rule.name}{' '}
+                {isUnused(rule) && (
+                  <StatusBadge tone="bad" wraps>
+                    {t('connectionRules.unused')}
+                  </StatusBadge>
+                )}
+              </>
+            ),
+          },
+          { label: t('connectionRules.matches'), value: (rule) => describeMatch(rule, t) },
+          {
+            label: t('connectionRules.form.field.connect'),
+            value: actionOf,
+            filter: true,
+            render: (rule) => (
+              <StatusBadge tone={TONES[rule.connect ?? 'accept']}>{actionOf(rule)}</StatusBadge>
+            ),
+          },
+          { label: t('connectionRules.restrictions'), value: (rule) => describeEffects(rule, t).join(' · ') },
+        ]}
+      />
+      {editing && <RulesDialog state={editing} onClose={() => setEditing(null)} />}
+    </>
   );
 }
+
+const TONES = { accept: 'good', later: 'warn', refuse: 'bad' } as const;
 
 const EXAMPLE = `- name: Scanner in the hall
   peers: 192.0.2.17
@@ -63,9 +177,11 @@ function RulesDialog({ state, onClose }: { state: ConnectionRulesState; onClose(
     (result.missed.length === 0 || form.values.anyway);
   return (
     <ReasonDialog
+      size="lg"
+      needsReason={false}
       title={t('connectionRules.editTitle')}
       explanation={t('connectionRules.editText')}
-      action={t('connectionRules.save')}
+      action={t('record.save')}
       blocked={!canSave}
       onClose={onClose}
       onConfirm={
@@ -144,7 +260,6 @@ function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
     ['without', rule.without],
   ] as const;
   const effects = [
-    rule.connect && t(`connectionRules.says.${rule.connect}`),
     rule.tls && t('connectionRules.says.tls'),
     ...lists.map(([name, list]) => list && t(`connectionRules.says.${name}`, { list: joinList(list) })),
     received.most !== undefined && t('connectionRules.says.hops', { count: received.most }),
@@ -157,5 +272,5 @@ function describeEffects(rule: ConnectionRule, t: TFunction): string[] {
     ),
     rule.xclient && t(`connectionRules.xclient.${rule.xclient}`),
   ].filter((part) => typeof part === 'string');
-  return effects.length === 0 ? [t('connectionRules.says.nothing')] : effects;
+  return effects;
 }

@@ -3,7 +3,7 @@
 import { Button, Checkbox, Group, NativeSelect, Stack } from '@mantine/core';
 import { IconSignature } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
+import { useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DkimState } from '../../../api/types.ts';
@@ -12,7 +12,7 @@ import { actionProps, CopyTextButton, RowButton, SubtleButton } from '../../../c
 import { ReasonButton, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate } from '../../../components/format.tsx';
 import { Card, EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Hint, MonoText, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
@@ -38,26 +38,7 @@ export function DkimPage() {
       <QueryResult query={query}>
         {(state) => (
           <>
-            {state.domains.length === 0 && (
-              <Surface flush>
-                <EmptyList icon={IconSignature} topic="dkim.none" />
-              </Surface>
-            )}
-            <RowList
-              name={t('dkim.title')}
-              rows={state.domains}
-              columns={[
-                { label: t('list.domain'), value: (row) => row.domain },
-                {
-                  label: t('list.state'),
-                  value: ({ keys }) =>
-                    t(keys.some(({ status }) => status === 'signing') ? 'dkim.isSigned' : 'dkim.isNotSigned'),
-                  filter: true,
-                },
-                { label: t('list.name'), value: ({ keys }) => keys.map(({ name }) => name).join(', ') },
-              ]}
-              renderRow={(one) => <DkimDomainCard key={one.domain} row={one} onStep={setStep} />}
-            />
+            <Domains domains={state.domains} onStep={setStep} />
             <MailChecksCard state={state} />
           </>
         )}
@@ -72,6 +53,52 @@ export function DkimPage() {
         onConfirm={confirm}
         invalidates={[['dkim']]}
       />
+    </>
+  );
+}
+
+/** The mail domains, followed by the keys of the selected one. */
+function Domains({ domains, onStep }: Pick<DkimState, 'domains'> & Pick<DomainCardProps, 'onStep'>) {
+  const { t } = useTranslation();
+  const [selected, setSelected] = useState('');
+  const open = domains.find(({ domain }) => domain === selected) ?? domains[0];
+  const isSigned = ({ keys }: DomainCardProps['row']): boolean =>
+    keys.some(({ status }) => status === 'signing');
+  const stateOf = (row: DomainCardProps['row']): string =>
+    t(isSigned(row) ? 'dkim.isSigned' : 'dkim.isNotSigned');
+  const card = useRef<HTMLDivElement>(null);
+  return (
+    <>
+      <DataTable
+        name={t('dkim.title')}
+        rows={domains}
+        rowKey={({ domain }) => domain}
+        openKey={open?.domain}
+        onOpen={({ domain }) => {
+          setSelected(domain);
+          card.current?.focus();
+        }}
+        columns={[
+          { label: t('list.domain'), value: ({ domain }) => domain },
+          {
+            label: t('list.state'),
+            value: stateOf,
+            filter: true,
+            render: (row) => <StatusBadge tone={isSigned(row) ? 'good' : 'warn'}>{stateOf(row)}</StatusBadge>,
+          },
+          {
+            label: t('dkim.keys'),
+            value: ({ keys }) =>
+              keys.map(({ name, status }) => `${name} (${t(`dkim.status.${status}`)})`).join(', '),
+          },
+        ]}
+        empty={<EmptyList icon={IconSignature} topic="dkim.none" />}
+      />
+      {open && (
+        <div ref={card} tabIndex={-1}>
+          <DkimDomainCard key={open.domain} row={open} onStep={onStep} />
+        </div>
+      )}
     </>
   );
 }

@@ -1,16 +1,19 @@
-/** Outgoing TLS: a check of one domain, and statistics for recent days. */
+/** Outgoing TLS: requirements for partner domains, a check of one domain, and statistics for recent days. */
 
 import { Stack, Text, TextInput } from '@mantine/core';
 import { IconLock } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { HostTls, TlsCheck, TlsResults } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { formatNumber } from '../../../components/format.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
 import { Card, EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import type { Column } from '../../../components/list-view.ts';
+import { DataTable } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import {
@@ -19,17 +22,19 @@ import {
   Hint,
   ItemTitle,
   LongText,
-  RowTitle,
   StatusBadge,
   type Tone,
 } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
+import { WithSettings } from '../../system/settings/settings-change.tsx';
+import { PartnerTls } from './partner-tls.tsx';
 
 const DAYS = 7;
 
 export function TlsPage() {
   const { t } = useTranslation();
+  const can = useCan();
   const query = useQuery({
     queryKey: ['tlsOut', 'statistics'],
     queryFn: () => api.tlsOut.statistics.query({ days: DAYS }),
@@ -37,6 +42,7 @@ export function TlsPage() {
   return (
     <>
       <PageHeader title={t('tlsOut.title')} lead={t('tlsOut.lead')} />
+      {can('settings.state') && <WithSettings>{(state) => <PartnerTls state={state} />}</WithSettings>}
       <CheckCard />
       <QueryResult query={query}>
         {({ succeeded, failed, domains, isCut: isTruncated, reports }) => (
@@ -48,16 +54,21 @@ export function TlsPage() {
                 <BodyText px="md" pb="xs">
                   {t('tlsOut.sum', { good: formatNumber(succeeded), bad: formatNumber(failed) })}
                 </BodyText>
-                <RowList
+                <DataTable
+                  bare
                   name={t('tlsOut.title')}
                   rows={domains}
+                  rowKey={(row) => row.domain}
                   truncationNote={isTruncated && t('tlsOut.cut')}
                   columns={[
-                    { label: t('list.domain'), value: (row) => row.domain },
-                    { label: t('list.succeeded'), value: (row) => row.succeeded },
-                    { label: t('list.failed'), value: (row) => row.failed },
+                    ...resultColumns<TlsResults>(t),
+                    {
+                      label: t('tlsOut.publishedPolicy'),
+                      value: ({ policies }) =>
+                        policies.map((policy) => t(`tlsOut.policy.${policy}`)).join(', ') ||
+                        t('tlsOut.policy.none'),
+                    },
                   ]}
-                  renderRow={(row) => <DomainRow key={row.domain} row={row} />}
                 />
               </>
             )}
@@ -70,24 +81,29 @@ export function TlsPage() {
   );
 }
 
-function DomainRow({ row }: { row: TlsResults }) {
-  const { t } = useTranslation();
-  const { domain, succeeded, failed, policies, faults } = row;
-  return (
-    <div className="sg-row">
-      <RowTitle long>{domain}</RowTitle>
-      <StatusBadge tone={failed > 0 ? 'bad' : 'good'}>
-        {t('tlsOut.counts', { good: formatNumber(succeeded), bad: formatNumber(failed) })}
-      </StatusBadge>
-      <Caption>
-        {policies.length === 0
-          ? t('tlsOut.policy.none')
-          : policies.map((policy) => t(`tlsOut.policy.${policy}`)).join(', ')}
-      </Caption>
-      <Faults faults={faults} />
-    </div>
-  );
-}
+type Results = Pick<TlsResults, 'domain' | 'succeeded' | 'failed' | 'faults'>;
+
+const resultColumns = <Row extends Results>(t: TFunction): Column<Row>[] => [
+  { label: t('list.domain'), value: (row) => row.domain },
+  { label: t('list.succeeded'), value: (row) => row.succeeded, fit: 'number' },
+  {
+    label: t('list.failed'),
+    value: (row) => row.failed,
+    fit: 'number',
+    render: ({ failed }) => (failed > 0 ? <StatusBadge tone="bad">{formatNumber(failed)}</StatusBadge> : '0'),
+  },
+  {
+    label: t('list.details'),
+    value: ({ faults }) =>
+      faults
+        .map(({ type, host, sessions }) =>
+          [t(`tlsOut.fault.${type}`, { defaultValue: type }), host, `${formatNumber(sessions)}×`]
+            .filter(Boolean)
+            .join(' · '),
+        )
+        .join('; '),
+  },
+];
 
 const REPORTED_DAYS = 30;
 
@@ -108,45 +124,25 @@ function ReportedCard() {
                 ? t('tlsOut.reportedNone')
                 : t('tlsOut.reportedDays', { count: REPORTED_DAYS })}
             </BodyText>
-            <RowList
+            <DataTable
+              bare
               name={t('tlsOut.reported')}
               rows={reports}
+              rowKey={(row) => row.domain}
               columns={[
-                { label: t('list.domain'), value: (row) => row.domain },
-                { label: t('list.succeeded'), value: (row) => row.succeeded },
-                { label: t('list.failed'), value: (row) => row.failed },
-                { label: t('list.who'), value: (row) => row.by.join(' ') },
+                ...resultColumns<(typeof reports)[number]>(t),
+                {
+                  label: t('tlsOut.reporter'),
+                  value: ({ by, isUnproven: isUnverified }) =>
+                    `${by.join(', ')}${isUnverified ? `. ${t('tlsOut.unproven')}` : ''}`,
+                },
               ]}
-              renderRow={({ domain, succeeded, failed, faults, by, isUnproven: isUnverified }) => (
-                <div key={domain} className="sg-row">
-                  <RowTitle long>{domain}</RowTitle>
-                  <StatusBadge tone={failed > 0 ? 'bad' : 'good'}>
-                    {t('tlsOut.counts', { good: formatNumber(succeeded), bad: formatNumber(failed) })}
-                  </StatusBadge>
-                  <Faults faults={faults} />
-                  <Caption long>
-                    {t('tlsOut.reportedBy', { names: by.join(', ') })} {isUnverified && t('tlsOut.unproven')}
-                  </Caption>
-                </div>
-              )}
             />
           </>
         )}
       </QueryResult>
     </Surface>
   );
-}
-
-/** TLS failures, each with its server and count. */
-function Faults({ faults }: Pick<TlsResults, 'faults'>) {
-  const { t } = useTranslation();
-  return faults.map(({ type, host, code, sessions }) => (
-    <LongText key={`${type} ${host} ${code}`}>
-      {t(`tlsOut.fault.${type}`, { defaultValue: type })}
-      {host !== '' && ` · ${host}`}
-      {` · ${formatNumber(sessions)}×`}
-    </LongText>
-  ));
 }
 
 const TONES: Readonly<Record<TlsCheck['safety'], Tone>> = {

@@ -1,6 +1,6 @@
 /** Each gateway's machine: its run level, undelivered messages, processes and log level. */
 
-import { Button, Group, NativeSelect, SimpleGrid, Stack } from '@mantine/core';
+import { Button, Checkbox, Group, NativeSelect, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -8,11 +8,12 @@ import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatBytes, formatDateTime, formatDuration, RelativeTime } from '../../../components/format.tsx';
+import { formatBytes, formatDateTime, formatDuration } from '../../../components/format.tsx';
 import { Card, PageHeader, Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { BodyText, Caption, Hint, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { Table } from '../../../components/table.tsx';
+import { BodyText, Hint, LongText, StatusBadge } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 const POLL_MS = 3000; // An operator who is draining a gateway watches the count fall.
@@ -76,7 +77,20 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
         {can('system.setLogLevel') && (
           <SecondaryButton onClick={() => setAction('log')}>{t('machines.log.action')}</SecondaryButton>
         )}
+        {can('system.power') &&
+          state.power === 'available' &&
+          !state.runLevel?.power &&
+          (['reboot', 'shutdown'] as const).map((power) => (
+            <SecondaryButton
+              key={power}
+              c="var(--mantine-color-error)"
+              onClick={() => setAction({ power, state })}
+            >
+              {t(`machines.power.${power}.action`)}
+            </SecondaryButton>
+          ))}
       </Group>
+      {can('system.power') && state.power === 'disabled' && <Hint>{t('machines.power.disabled')}</Hint>}
       <Processes
         state={state}
         onRestart={state.isSupervised && can('system.restart') ? setAction : undefined}
@@ -122,6 +136,7 @@ function Facts({ state }: { state: MachineState }) {
               : t(remaining > 0 ? 'machines.drain.left' : drainedTextKey, { count: remaining })
           }
         >
+          {runLevel.power && `${t(`machines.power.${runLevel.power}.pending`)} `}
           {t('machines.since', {
             at: formatDateTime(runLevel.sinceMs),
             actor: runLevel.actor,
@@ -138,37 +153,35 @@ function Facts({ state }: { state: MachineState }) {
 
 function Processes({ state, onRestart }: { state: MachineState; onRestart?(action: MachineAction): void }) {
   const { t } = useTranslation();
+  const stateOf = (isUp: boolean): string => t(isUp ? 'processState.ready' : 'processState.down');
   return (
     <>
-      <SimpleGrid cols={{ base: 1, md: 2 }} spacing="xl" verticalSpacing="xs">
-        {state.processes.map(({ name, isUp, sinceMs }) => (
-          <Group key={name} gap="sm" wrap="nowrap">
-            <Stack gap={0} flex={1} miw={0}>
-              <RowTitle>{t(`process.${name}`)}</RowTitle>
-              <Caption>
-                {name}
-                {sinceMs !== null && (
-                  <>
-                    {' · '}
-                    <RelativeTime atMs={sinceMs} />
-                  </>
-                )}
-              </Caption>
-            </Stack>
-            <StatusBadge tone={isUp ? 'good' : 'bad'}>
-              {t(isUp ? 'processState.ready' : 'processState.down')}
-            </StatusBadge>
-            {onRestart && (
-              <RowButton
-                aria-label={`${t('machines.restart.action')}: ${name}`}
-                onClick={() => onRestart({ process: name })}
-              >
-                {t('machines.restart.action')}
-              </RowButton>
-            )}
-          </Group>
-        ))}
-      </SimpleGrid>
+      <Table
+        name={t('machines.processes', { hostname: state.hostname })}
+        rows={state.processes}
+        rowKey={({ name }) => name}
+        columns={[
+          { label: t('machines.process'), value: ({ name }) => t(`process.${name}`) },
+          { label: t('list.name'), value: ({ name }) => name },
+          {
+            label: t('list.state'),
+            value: ({ isUp }) => stateOf(isUp),
+            render: ({ isUp }) => <StatusBadge tone={isUp ? 'good' : 'bad'}>{stateOf(isUp)}</StatusBadge>,
+          },
+          { label: t('list.since'), value: ({ sinceMs }) => sinceMs, isTime: true },
+        ]}
+        rowActions={
+          onRestart &&
+          (({ name }) => (
+            <RowButton
+              aria-label={`${t('machines.restart.action')}: ${name}`}
+              onClick={() => onRestart({ process: name })}
+            >
+              {t('machines.restart.action')}
+            </RowButton>
+          ))
+        }
+      />
       {!state.isSupervised && <Hint>{t('machines.units')}</Hint>}
     </>
   );
@@ -176,7 +189,12 @@ function Processes({ state, onRestart }: { state: MachineState; onRestart?(actio
 
 type RunLevel = Parameters<typeof api.system.setRunLevel.mutate>[0]['level'];
 type ProcessName = Parameters<typeof api.system.restart.mutate>[0]['process'];
-type MachineAction = { readonly level: RunLevel } | { readonly process: ProcessName } | 'log';
+type MachineAction = { readonly level: RunLevel } | { readonly process: ProcessName } | PowerAction | 'log';
+
+interface PowerAction {
+  readonly power: 'reboot' | 'shutdown';
+  readonly state: MachineState;
+}
 
 interface DialogProps {
   readonly gateway: string;
@@ -192,6 +210,7 @@ function MachineDialog({ action, ...props }: DialogProps & { readonly action: Ma
   const { t } = useTranslation();
   const { gateway, ...callbacks } = props;
   if (action === 'log') return <LogLevelDialog {...props} />;
+  if ('power' in action) return <PowerDialog {...props} {...action} />;
   if ('level' in action)
     return (
       <ReasonDialog
@@ -213,6 +232,37 @@ function MachineDialog({ action, ...props }: DialogProps & { readonly action: Ma
       success={t(action.process === 'web' ? 'machines.restart.follows' : 'machines.restart.done')}
       {...callbacks}
     />
+  );
+}
+
+function PowerDialog({
+  gateway,
+  power,
+  state: { isNeededForMajority },
+  ...callbacks
+}: DialogProps & PowerAction) {
+  const { t } = useTranslation();
+  const form = useForm({ force: false });
+  const { force } = form.values;
+  return (
+    <ReasonDialog
+      title={`${gateway}: ${t(`machines.power.${power}.action`)}`}
+      explanation={`${t('machines.power.drains')} ${t(`machines.power.${power}.text`)}`}
+      action={t(`machines.power.${power}.action`)}
+      dangerous
+      word={power === 'shutdown' ? gateway : undefined}
+      blocked={isNeededForMajority && !force}
+      onConfirm={(reason) => api.system.power.mutate({ gateway, action: power, force, reason })}
+      success={t(`machines.power.${power}.done`, { gateway })}
+      {...callbacks}
+    >
+      {isNeededForMajority && (
+        <>
+          <Notice tone="warn">{t('machines.power.majority')}</Notice>
+          <Checkbox label={t('machines.power.force')} {...form.checkbox('force')} />
+        </>
+      )}
+    </ReasonDialog>
   );
 }
 

@@ -7,11 +7,11 @@ import { Button, Checkbox, Group, NativeSelect, Text, Textarea, TextInput } from
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
+import { api, isApiError } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { actionProps, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatDateTime, formatDuration } from '../../../components/format.tsx';
+import { formatDateTime, formatDuration, formatTime } from '../../../components/format.tsx';
 import { Card, PageHeader } from '../../../components/layout.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -124,14 +124,14 @@ interface TrialProps {
 }
 
 function TrialNotice({ trial: { id, stage, change }, untilMs, onEnded }: TrialProps) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const keep = useMutation({ mutationFn: () => api.network.keep.mutate({ id }), onSuccess: onEnded });
   const undo = useMutation({ mutationFn: () => api.network.undo.mutate({ id }), onSuccess: onEnded });
   const addresses =
     change.interfaces?.flatMap((link) => link.addresses.map((one) => one.split('/')[0])) ?? [];
   // Rounded to the minute, because screen readers would announce a text that changed with every poll.
-  const at = new Intl.DateTimeFormat(i18n.language, { timeStyle: 'short' }).format(untilMs);
+  const at = formatTime(untilMs, { timeStyle: 'short' });
   return (
     <>
       <Notice tone="warn" title={t(`network.stage.${stage}`, { at })}>
@@ -207,6 +207,12 @@ function NetworkDialog(props: DialogProps) {
   const [before] = useState(() => formOf(props));
   const form = useForm({ ...before, seconds: 300 });
   const change = changeOf(form.values, before, link);
+  // The paths are those of the request, such as `change.interfaces.0.addresses.1`.
+  const showError = (error: unknown): void => {
+    const invalid = (isApiError(error) && error.data?.invalid) || [];
+    const nameOf = (path: string) => path.split('.').find((step) => step in before);
+    form.check(Object.fromEntries(invalid.map(({ field: path, message }) => [nameOf(path), message])));
+  };
   const field = (name: Exclude<keyof NetworkValues, 'dhcp'>) => ({
     label: t(`network.field.${name}`),
     description: t(`network.help.${name}`),
@@ -217,6 +223,7 @@ function NetworkDialog(props: DialogProps) {
       title={link?.name ?? t('network.names')}
       explanation={t('network.tryText')}
       action={t('network.try')}
+      form={{ reset: form.reset, showError }}
       blocked={Object.keys(change).length === 0}
       onConfirm={(reason) => api.network.try.mutate({ change, seconds: form.values.seconds, reason })}
       {...{ onClose, onDone }}

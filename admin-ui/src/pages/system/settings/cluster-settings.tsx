@@ -13,6 +13,7 @@ import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
+import { settingLabel } from './setting-texts.ts';
 import { useFollowChange, useScopeName } from './settings-change.tsx';
 
 type Comparison = Awaited<ReturnType<typeof api.settings.compare.query>>;
@@ -77,7 +78,7 @@ function Gateways({ gateways, differences }: Comparison) {
           {differences.map(({ name, groups }) => (
             <LongText
               key={name}
-            >{`${name}: ${groups.map((group) => group.join(', ')).join(' ≠ ')}`}</LongText>
+            >{`${settingLabel(t, name)}: ${groups.map((group) => group.join(', ')).join(' ≠ ')}`}</LongText>
           ))}
           <BodyText>{t('settings.gateways.advice')}</BodyText>
         </Notice>
@@ -132,7 +133,7 @@ function ShareRows({ rows, isWritable, file }: SharePlan) {
       {!isWritable && <Notice tone="warn">{t('settings.share.readOnly', { file })}</Notice>}
       {rows.map(({ name, action, because, scope }) => (
         <div key={name}>
-          <RowTitle long>{name}</RowTitle>
+          <RowTitle long>{settingLabel(t, name)}</RowTitle>
           <Caption>
             {t(`settings.share.result.${because ?? action}`, { scope: scopeName(scope ?? 'file') })}
           </Caption>

@@ -2,12 +2,15 @@
 
 import { SimpleGrid, Stack } from '@mantine/core';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
+import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { invalidate } from '../../../api/query-client.ts';
 import { formatDateTime } from '../../../components/format.tsx';
 import { Notice } from '../../../components/notice.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, RowTitle } from '../../../components/text.tsx';
+import { settingLabel } from './setting-texts.ts';
 
 /** Shows that a settings change is being applied, or why it was rolled back. */
 export function RestartNotice({ state: { isRestarting, last } }: { state: SettingsState }) {
@@ -19,7 +22,7 @@ export function RestartNotice({ state: { isRestarting, last } }: { state: Settin
       </Notice>
     );
   if (!last?.problem) return null;
-  const names = last.entries.map(({ name }) => name).join(', ');
+  const names = last.entries.map(({ name }) => settingLabel(t, name)).join(', ');
   return (
     <Notice tone="bad" title={t('settings.putBack.title')}>
       {t('settings.putBack.text', {
@@ -44,7 +47,7 @@ interface DifferenceProps {
 export function useScopeName(): (scope: string) => string {
   const { t } = useTranslation();
   return (scope) => {
-    const [kind, name] = scope.split(':') as ['file' | 'cluster' | 'site' | 'gateway', string?];
+    const [kind, name] = scope.split(':') as ['default' | 'file' | 'cluster' | 'site' | 'gateway', string?];
     return t(`settings.scope.${kind}`, { name });
   };
 }
@@ -55,7 +58,7 @@ export function SettingsDifference({ entries }: DifferenceProps) {
   const scopeName = useScopeName();
   return entries.map((entry) => (
     <Stack key={entry.name} gap={4}>
-      <RowTitle long>{entry.name}</RowTitle>
+      <RowTitle long>{settingLabel(t, entry.name)}</RowTitle>
       {entry.scope !== undefined && <Caption>{scopeName(entry.scope)}</Caption>}
       <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="xs">
         {(['before', 'after'] as const).map((side) => (
@@ -96,4 +99,34 @@ export function useFollowChange(): (outcome: { kind: string } | undefined) => Pr
       client.setQueryData<SettingsState>(SETTINGS_KEY, (state) => state && { ...state, isRestarting: true });
     return invalidate(SETTINGS_KEY);
   };
+}
+
+/** Renders its content once the settings have loaded and no restart is under way, below any notices about them. */
+export function WithSettings({ children }: { children(state: SettingsState): ReactNode }) {
+  const { t } = useTranslation();
+  const query = useSettings();
+  if (query.data?.isRestarting) return <RestartNotice state={query.data} />;
+  return (
+    <QueryResult query={query}>
+      {(state) =>
+        state.problem === null ? (
+          <>
+            <RestartNotice state={state} />
+            {state.pending.length > 0 && (
+              <Notice tone="warn">
+                {t('settings.pending', {
+                  names: state.pending.map((name) => settingLabel(t, name)).join(', '),
+                })}
+              </Notice>
+            )}
+            {children(state)}
+          </>
+        ) : (
+          <Notice tone="bad" title={t('settings.broken', { file: state.file })}>
+            {state.problem}
+          </Notice>
+        )
+      }
+    </QueryResult>
+  );
 }

@@ -3,18 +3,28 @@ import { Button, Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
-import { RadioGroupField, TextField } from '../../../components/fields.tsx';
+import { type FieldProps, RadioGroupField, SelectField, TextField } from '../../../components/fields.tsx';
 import { StackForm } from '../../../components/forms.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { timeZonesWith } from '../../../components/time-zone.ts';
 import { useAction } from '../../../components/use-action.ts';
 import { type Form, useForm } from '../../../components/use-form.ts';
 import { Findings } from './findings.tsx';
-import { CHOICES, QUESTIONS, type StepValues } from './questions.ts';
+import { CHOICES, fieldsAtFault, QUESTIONS, type StepValues } from './questions.ts';
 import { type Answers, type QuestionName, SETUP_KEY, type StepProps } from './use-setup.ts';
 
-function Field({ name, value, onChange }: { name: string; value: string; onChange(value: string): void }) {
+function Field({ name, value, onChange, error }: FieldProps<string> & { name: string; error?: string }) {
   const { t } = useTranslation();
   const label = t(`setup.field.${name}`);
+  if (name === 'timeZone')
+    return (
+      <SelectField
+        {...{ label, value, onChange, error }}
+        description={t('setup.help.timeZone')}
+        data={timeZonesWith(value)}
+        maw={560}
+      />
+    );
   const choices = CHOICES[name];
   if (choices) {
     const labels = Object.fromEntries(choices.map((one) => [one, t(`setup.choice.${one}`)]));
@@ -26,8 +36,9 @@ function Field({ name, value, onChange }: { name: string; value: string; onChang
       description={t(`setup.help.${name}`)}
       value={value}
       onChange={onChange}
+      error={error}
       required={name !== 'partner'}
-      {...(/port$/i.test(name) && { inputMode: 'numeric', pattern: '[0-9]{1,5}' })}
+      {...(/port$/i.test(name) && { inputMode: 'numeric' })}
       spellCheck={false}
       maw={560}
     />
@@ -47,29 +58,34 @@ export function QuestionStep({ name, state, onNext }: StepProps & { name: Questi
   const form: Form<StepValues> = useForm(question.initialValues(state), () => check.reset());
   const { values } = form;
   const answers = question.toAnswers(values, state);
-  const check = useAction(() =>
-    api.setup.check.mutate({ answers, partner: values.partner?.trim() || undefined }),
+  const fields = question.visibleFields(values, state);
+  const onError = (error: unknown): void =>
+    void form.check(
+      Object.fromEntries(
+        fieldsAtFault(name, fields, error).map((field) => [field, t(`setup.problem.${field}`)]),
+      ),
+    );
+  const check = useAction(
+    () => api.setup.check.mutate({ answers, partner: values.partner?.trim() || undefined }),
+    { onError },
   );
   const save = useAction((toSave: Answers) => api.setup.answer.mutate({ answers: toSave }), {
     invalidates: [SETUP_KEY],
     onSuccess: onNext,
+    onError,
   });
+  const error = save.error ?? check.error;
   return (
     <StackForm onSubmit={form.onSubmit(() => save.mutate(answers))}>
       {name === 'authority' && !state.authority.mayBeNamed && (
         <Notice tone="calm">{t('setup.authorityStays', { name: state.authority.name })}</Notice>
       )}
-      {question.visibleFields(values, state).map((field) => (
-        <Field
-          key={field}
-          name={field}
-          value={values[field] ?? ''}
-          onChange={(value) => form.setValues({ [field]: value })}
-        />
+      {fields.map((field) => (
+        <Field key={field} name={field} {...form.field(field)} />
       ))}
       {name === 'rules' && <Notice tone="calm">{t(`setup.book.${values.book}`)}</Notice>}
       <Findings findings={check.data} />
-      <ErrorNotice error={save.error ?? check.error} />
+      {fieldsAtFault(name, fields, error).length === 0 && <ErrorNotice error={error} />}
       <Group gap="sm">
         <Button type="submit" loading={save.isPending}>
           {t('setup.next')}

@@ -3,6 +3,7 @@
  * and `book` is a rule set template.
  */
 
+import { isApiError } from '../../../api/client.ts';
 import { timeZone } from '../../../components/time-zone.ts';
 import { splitList } from '../../../components/use-form.ts';
 import type { Answers, QuestionName, SetupState } from './use-setup.ts';
@@ -115,3 +116,23 @@ export const QUESTIONS: Readonly<Record<QuestionName, Question>> = {
     }),
   },
 };
+
+/** The field of each question whose meaning the gateway checks after its syntax. */
+const CHECKED_FIELDS: Partial<Record<QuestionName, string>> = {
+  hostname: 'hostname',
+  domains: 'domains',
+  mailServer: 'peers',
+  authority: 'crlUrl',
+  rules: 'always',
+};
+
+/** The visible fields that the gateway's error is about. */
+export function fieldsAtFault(question: QuestionName, fields: readonly string[], error: unknown): string[] {
+  const data = isApiError(error) ? error.data : undefined;
+  if (data?.refusal === 'malformed') return fields.filter((field) => field === CHECKED_FIELDS[question]);
+  // `answers.listen` itself is invalid if both ports are the same.
+  const steps = data?.invalid?.flatMap(({ field }) =>
+    field === 'answers.listen' ? 'outsidePort' : field.split('.'),
+  );
+  return fields.filter((field) => steps?.includes(field));
+}

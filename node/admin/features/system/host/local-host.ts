@@ -12,6 +12,7 @@ import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
 import { readLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { type RecordDeps, recordAction, unrecordedActions } from './action-record.ts';
+import { storeRoutePassword } from './store-route-password.ts';
 import type { MachineRequest, MachineState } from './system-types.ts';
 
 const countIn = (folder: string): number => (existsSync(folder) ? readdirSync(folder).length : 0);
@@ -46,10 +47,16 @@ export async function machineState({ layout }: RecordDeps, service: StatusServic
 }
 
 /** Rejects with AdminRefusal. */
-export function runHostAction(deps: RecordDeps, request: MachineRequest, by: Actor): Promise<void> {
+export function runHostAction(
+  deps: RecordDeps,
+  request: Exclude<MachineRequest, { act: 'power' }>,
+  by: Actor,
+): Promise<void> {
   switch (request.act) {
     case 'run-level':
       return setRunLevel(deps, request.level, by);
+    case 'route-password':
+      return storeRoutePassword(deps, request, by);
     case 'restart':
       return restart(deps, request.process, by);
     case 'log-level': {
@@ -63,7 +70,7 @@ export function runHostAction(deps: RecordDeps, request: MachineRequest, by: Act
 async function setRunLevel(deps: RecordDeps, level: RunLevel, by: Actor): Promise<void> {
   const { layout } = deps;
   const before = readRunLevel(layout);
-  if ((before?.level ?? 'running') === level && before?.untilMs === undefined) return;
+  if ((before?.level ?? 'running') === level && before?.untilMs === undefined && !before?.power) return;
   if (level === 'stopped' && readCounts(layout.shadowCounts)?.leaving)
     throw new AdminRefusal(
       'not-allowed',

@@ -1,6 +1,6 @@
-/** Procedures for hosts: state, run level, process restarts and log level. */
+/** Procedures for hosts: state, run level, process restarts, reboots and log level. */
 import { actorOf, change, line, optionalReason, read, reason, router } from '#node/admin/server/api/trpc.ts';
-import { logLevelRequest, restartRequest, runLevelRequest } from './system-types.ts';
+import { logLevelRequest, powerRequest, restartRequest, runLevelRequest } from './system-types.ts';
 
 /** The gateway's name in the cluster; defaults to the one that receives the request. */
 const gateway = line(63).min(1).optional();
@@ -20,6 +20,12 @@ export const systemRouter = router({
     .input(restartRequest.extend({ gateway, reason: optionalReason }))
     .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
       ctx.services.system.act(where, { act: 'restart', ...request }, actorOf(ctx, why)),
+    ),
+
+  power: change({ access: 'system', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(powerRequest.extend({ gateway, reason }))
+    .mutation(({ ctx, input: { gateway: where, reason: why, ...request } }) =>
+      ctx.services.system.act(where, { act: 'power', ...request }, actorOf(ctx, why)),
     ),
 
   setLogLevel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })

@@ -1,5 +1,6 @@
 /** The cluster's hosts: this one directly, and the others through the same `peer` route as queue requests. */
 
+import { randomUUID } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { z } from 'zod';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
@@ -11,10 +12,18 @@ import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
 import type { RecordDeps } from './action-record.ts';
+import { changePower, type PowerDeps, powerState } from './host-power.ts';
 import { machineState, runHostAction } from './local-host.ts';
-import { type MachineRequest, type MachineRow, type MachineState, machineRequest } from './system-types.ts';
+import {
+  type MachineRequest,
+  type MachineRow,
+  type MachineState,
+  machineRequest,
+  type RoutePassword,
+} from './system-types.ts';
 
 const REMOTE_ACTION_TIMEOUT_MS = 90_000; // A process has 20 seconds to stop and a minute to start.
+const PASSWORD_TIMEOUT_MS = 10_000;
 const POLL_MS = 500;
 const MEMBERS_WAIT_MS = 2000; // Even if `ledger` is down, this host must be visible so that the process can be restarted.
 
@@ -35,14 +44,32 @@ interface SystemDeps extends RecordDeps {
   readonly others: Pick<OthersClient, 'waiting'>;
 }
 
-export function systemService(deps: SystemDeps, status: StatusService) {
+export function systemService(deps: SystemDeps, status: StatusService, daemon: PowerDeps['daemon'] = null) {
   const { settings, layout, cluster, others } = deps;
+  const host = { ...deps, daemon, membership };
+
+  async function membership() {
+    if (!isProcessEnabled('peer', settings, layout)) return null;
+    const timeout = wait(MEMBERS_WAIT_MS, null, { ref: false });
+    return (await Promise.race([cluster.view().catch(() => null), timeout])) ?? ('unknown' as const);
+  }
 
   async function otherGateways(): Promise<readonly { node: string; name: string }[]> {
-    if (!isProcessEnabled('peer', settings, layout)) return [];
-    const timeout = wait(MEMBERS_WAIT_MS, null, { ref: false });
-    const view = await Promise.race([cluster.view().catch(() => null), timeout]);
-    return view ? otherGatewaysIn(view) : [];
+    const view = await membership();
+    return view === null || view === 'unknown' ? [] : otherGatewaysIn(view);
+  }
+
+  async function localState(): Promise<MachineState> {
+    const [state, power] = await Promise.all([machineState(deps, status), powerState(host)]);
+    return { ...state, ...power };
+  }
+
+  function runLocally(request: MachineRequest, by: Actor): Promise<void> {
+    if (request.act !== 'power') return runHostAction(deps, request, by);
+    return changePower(host, request, by, async () => {
+      const { mails } = await machineState(deps, status);
+      return mails.inLine + mails.fresh;
+    });
   }
 
   async function call(node: string, query: HostRequest, withinMs: number): Promise<HostResponse | null> {
@@ -69,8 +96,8 @@ export function systemService(deps: SystemDeps, status: StatusService) {
 
   async function handle(query: HostRequest): Promise<HostResponse> {
     try {
-      if (query.ask === 'machine') return { state: await machineState(deps, status) };
-      await runHostAction(deps, query.request, query.by);
+      if (query.ask === 'machine') return { state: await localState() };
+      await runLocally(query.request, query.by);
       return {};
     } catch (error) {
       if (error instanceof AdminRefusal) return { refused: error.message };
@@ -85,7 +112,7 @@ export function systemService(deps: SystemDeps, status: StatusService) {
         const response = await call(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
         return { name, isThis: false, state: response?.state ?? null };
       });
-      const local = machineState(deps, status).then((state) => ({
+      const local = localState().then((state) => ({
         name: settings.node,
         isThis: true,
         state,
@@ -94,13 +121,30 @@ export function systemService(deps: SystemDeps, status: StatusService) {
     },
     /** `gateway` is a name, or undefined for this one. Works even while the event log is not writable. */
     async act(gateway: string | undefined, request: MachineRequest, by: Actor) {
-      if (gateway === undefined || gateway === settings.node) return runHostAction(deps, request, by);
+      if (gateway === undefined || gateway === settings.node) return runLocally(request, by);
       const found = (await otherGateways()).find(({ name }) => name === gateway);
       if (!found) throw new AdminRefusal('unknown', `There is no gateway ${gateway}.`);
       const response = await runRemotely(found.node, request, by);
       const noResponseText = `${gateway} did not respond. The command may still have run: check that gateway's status, or use its own admin UI.`;
       const problem = response === null ? noResponseText : response.refused;
       if (problem !== undefined) throw new AdminRefusal('not-allowed', problem);
+    },
+    /** Stores it on every gateway. `missingOn` names those that did not confirm it, such as older versions. */
+    async setRoutePassword(
+      password: RoutePassword,
+      by: Actor,
+    ): Promise<{ readonly missingOn: readonly string[] }> {
+      const view = await membership();
+      if (view === 'unknown')
+        throw new AdminRefusal('unavailable', 'The members of the cluster are unknown. Try again.');
+      const request = { act: 'route-password', ...password } as const;
+      await runLocally(request, by);
+      const missing = (view ? otherGatewaysIn(view) : []).map(async ({ node, name }) => {
+        const query = { ask: 'machine-act', request, by: { ...by, requestId: randomUUID() } } as const;
+        const response = await call(node, query, PASSWORD_TIMEOUT_MS);
+        return response === null || response.refused !== undefined ? [name] : [];
+      });
+      return { missingOn: (await Promise.all(missing)).flat() };
     },
     answer: requestHandler(requestSchema, handle),
   };

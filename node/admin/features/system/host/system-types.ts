@@ -1,7 +1,8 @@
 /** Hosts in the admin API: state, run level, processes and log level. */
 import { z } from 'zod';
-import { RUN_LEVELS } from '#domain/admin/system/machine-events.ts';
+import { POWER_ACTIONS, RUN_LEVELS } from '#domain/admin/system/machine-events.ts';
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
+import { routeSettings } from '#node/platform/config/send-settings.ts';
 import { LOG_LEVELS, type SetLogLevel } from '#node/platform/levels/log-level.ts';
 import type { SetRunLevel } from '#node/platform/levels/run-level.ts';
 
@@ -17,11 +18,26 @@ export const logLevelRequest = z.strictObject({
   minutes: z.number().int().min(1).max(MINUTES_MAX).default(30),
 });
 
+export const powerRequest = z.strictObject({
+  action: z.enum(POWER_ACTIONS),
+  /** Proceed even if the cluster would lose its majority. */
+  force: z.boolean().default(false),
+});
+/** The password applies to the routes that have exactly these values. */
+export const routePasswordRequest = routeSettings.pick({ otherHosts: true, port: true, tls: true }).extend({
+  host: z.string().min(1).max(300),
+  user: z.string().min(1).max(320),
+  password: z.string().regex(/^[^\0\r\n]{1,1000}$/, 'one line of at most 1000 characters'),
+});
+export type RoutePassword = z.infer<typeof routePasswordRequest>;
+
 /** Also sent between gateways. */
 export const machineRequest = z.discriminatedUnion('act', [
   runLevelRequest.extend({ act: z.literal('run-level') }),
   restartRequest.extend({ act: z.literal('restart') }),
   logLevelRequest.extend({ act: z.literal('log-level') }),
+  powerRequest.extend({ act: z.literal('power') }),
+  routePasswordRequest.extend({ act: z.literal('route-password') }),
 ]);
 export type MachineRequest = z.infer<typeof machineRequest>;
 
@@ -46,6 +62,13 @@ export interface MachineState {
   }[];
   /** If false, each process is a separate unit that the service manager restarts. */
   readonly isSupervised: boolean;
+  /**
+   * Whether operators can reboot and shut down the host. `disabled`: the service `sealgate-network` is not running.
+   * Absent if this is not an appliance, or runs an older version.
+   */
+  readonly power?: 'available' | 'disabled';
+  /** Whether the cluster's event log becomes read-only without this host. */
+  readonly isNeededForMajority?: boolean;
   readonly bootedAtMs: number;
   /** The five-minute load average; compare it with `processors`. */
   readonly load: number;

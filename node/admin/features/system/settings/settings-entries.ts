@@ -4,6 +4,7 @@ import { parse, stringify } from 'yaml';
 import type { z } from 'zod';
 import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
+import { parseQuantity } from '#domain/kernel/text/quantity.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
 import type { SettingsDraft } from '#node/platform/config/edit-settings.ts';
 import { isShareable, NETWORK_ENTRIES, SYSTEM_ENTRIES } from '#node/platform/config/editable-entries.ts';
@@ -44,6 +45,15 @@ export const yamlOf = (value: unknown): string =>
   value === undefined ? '' : stringify(value, { lineWidth: 0, aliasDuplicateObjects: false }).trimEnd();
 
 export const formatValue = (value: unknown): string => withoutPasswords(yamlOf(value));
+
+function jsonOf(name: string, value: unknown): string {
+  const key = name.split('.').at(-1) ?? '';
+  const plain = (part: unknown): unknown => (typeof part === 'string' ? withoutPasswords(part) : part);
+  const numeric = (part: unknown): unknown => (typeof part === 'string' && parseQuantity(key, part)) || part;
+  return (
+    JSON.stringify(Array.isArray(value) ? value.map(numeric) : numeric(value), (_, part) => plain(part)) ?? ''
+  );
+}
 
 /** Parses a valid settings file. Quantities keep their units. */
 export function writtenIn(text: string): unknown {
@@ -100,7 +110,8 @@ export function entriesOf(
   return ENTRY_NAMES.map((name) => {
     const { value, isWritten, source } = lookup(name);
     return {
-      ...{ name, value: formatValue(value), isWritten, keeper: MANAGING_ROLES.get(name) ?? null },
+      ...{ name, value: formatValue(value), json: jsonOf(name, value) },
+      ...{ isWritten, keeper: MANAGING_ROLES.get(name) ?? null },
       ...{ source, isShareable: isShareable(name), defaultScope: defaultScope(name, source) },
       shared: values.filter((shared) => shared.name === name).map(({ scope, value }) => ({ scope, value })),
     };

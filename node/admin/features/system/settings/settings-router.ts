@@ -2,7 +2,9 @@
  * Procedures for the responding gateway's `sealgate.yaml` and the cluster's shared settings. Each of the two roles has
  * its own change procedure.
  */
+
 import { z } from 'zod';
+import { routePasswordRequest } from '#node/admin/features/system/host/system-types.ts';
 import {
   actorOf,
   change,
@@ -69,4 +71,9 @@ export const settingsRouter = router({
     .mutation(forwardTo((services) => services.settings.share)),
   changeNetwork: changeBy('network'),
   changeSystem: changeBy('system'),
+  setRoutePassword: change({ access: 'network', scope: 'gateway', discloses: 'nothing', dangerous: true })
+    .input(routePasswordRequest.extend({ reason: optionalReason }))
+    .mutation(({ ctx, input: { reason: why, ...request } }) =>
+      ctx.services.system.setRoutePassword(request, actorOf(ctx, why)),
+    ),
 });

@@ -31,6 +31,11 @@ function changeOf({ name, value, scope }: RequestedEntry): RequestedChange {
     throw new AdminRefusal('unknown', `Unknown setting ${name}. Run "sealgate config" to list the settings.`);
   if (!MANAGING_ROLES.has(name))
     throw new AdminRefusal('not-allowed', `${name} can be changed only on the host, in sealgate.yaml.`);
+  if (value?.includes('***@'))
+    throw new AdminRefusal(
+      'malformed',
+      `${name}: *** stands for a hidden password. Change this value on the host.`,
+    );
   const yaml = readYaml(value ?? '', { keepsUnits: true });
   if ('value' in yaml) return { path: name.split('.'), value: yaml.value ?? undefined, scope };
   const problems = yaml.problems.map(({ line, message }) => `${name}, line ${line}: ${message}`);
@@ -40,7 +45,7 @@ function changeOf({ name, value, scope }: RequestedEntry): RequestedChange {
 function readFileState(
   running: Settings,
   shared: SharedSettings,
-): Pick<SettingsState, 'entries' | 'pending' | 'problem'> {
+): Pick<SettingsState, 'entries' | 'pending' | 'problem' | 'version'> {
   try {
     const { before, settings } = draftSettings(running, []);
     const pending = ENTRY_NAMES.filter(
@@ -49,15 +54,17 @@ function readFileState(
     const entries = entriesOf(before, shared.values, (name, source) =>
       defaultScope(name, source, shared, running),
     );
-    return { entries, pending, problem: null };
+    return { entries, pending, problem: null, version: settingsVersion(before, shared.revision) };
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
-    return { entries: [], pending: [], problem: withoutPasswords(error.message) };
+    return { entries: [], pending: [], problem: withoutPasswords(error.message), version: '' };
   }
 }
 
-const versionOfPlan = ({ draft, revision }: ChangePlan): string =>
-  versionOf(revision === 0 ? draft.before : `${revision}\n${draft.before}`);
+const settingsVersion = (text: string, revision: number): string =>
+  versionOf(revision === 0 ? text : `${revision}\n${text}`);
+
+const versionOfPlan = ({ draft, revision }: ChangePlan): string => settingsVersion(draft.before, revision);
 
 export function settingsService(
   deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> },

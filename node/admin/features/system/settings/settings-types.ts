@@ -9,6 +9,8 @@ export interface SettingsEntry {
   readonly name: string;
   /** The value as YAML; empty if there is none. */
   readonly value: string;
+  /** The same value as JSON. If the setting is a size or duration, it is a number in the unit of the name. */
+  readonly json: string;
   /** False if the value is the default. */
   readonly isWritten: boolean;
   /** Null if it can be changed only by editing the file on the host. */
@@ -32,6 +34,8 @@ export interface SettingsState {
   readonly entries: readonly SettingsEntry[];
   /** Entries whose value in the file differs from the running gateway's. */
   readonly pending: readonly string[];
+  /** Pass it with a change that is based on these entries. */
+  readonly version: string;
   readonly last: LastChange;
   /** Whether processes are restarting to apply a change. */
   readonly isRestarting: boolean;

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { createPrivateKey } from 'node:crypto';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
@@ -14,6 +14,7 @@ import { networkService } from '#node/admin/features/system/network/network-serv
 import { identityIn } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
 import type { NetworkDaemon } from '#node/host/network/network-port.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
+import { hasStoredPassword, storedPasswordFile } from '#node/platform/config/route-passwords.ts';
 import { followLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
@@ -105,7 +106,7 @@ describe('a machine', () => {
       const parts = {
         ...real.parts,
         layout,
-        settings: { ...real.parts.settings, node },
+        settings: { ...real.parts.settings, node, data: layout.root },
         cluster,
         others: { waiting },
       };
@@ -123,6 +124,27 @@ describe('a machine', () => {
     );
     await assert.rejects(a.act('gone', drain, real.by('sam')), /did not respond/);
     assert.equal(b.answer({ ask: 'held' }), null);
+
+    const route = {
+      domain: '*',
+      host: 'relay.example',
+      port: 587,
+      tls: 'verified',
+      user: 'gateway',
+    } as const;
+    const { domain, ...target } = route;
+    assert.deepEqual(await a.setRoutePassword({ ...target, password: 'secret' }, real.by('sam')), {
+      missingOn: ['gone'],
+    });
+    const data = join(real.parts.layout.root, 'b');
+    assert.equal(readFileSync(storedPasswordFile(data, route), 'utf8'), 'secret');
+    for (const change of [
+      { host: 'other.example' },
+      { port: 25 },
+      { tls: 'none' as const },
+      { otherHosts: ['other.example'] },
+    ])
+      assert.ok(!hasStoredPassword(data, { ...route, ...change }), JSON.stringify(change));
   });
 
   it('reverts to its configured log level automatically', async (test) => {

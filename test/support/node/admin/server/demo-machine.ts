@@ -20,6 +20,8 @@ function demoSystem(nowMs: number, done: Done): AdminServices['system'] {
       runLevel: null,
       logLevel: null,
       isSupervised: true,
+      power: 'available',
+      isNeededForMajority: true,
     },
     mails: { inLine: 3, fresh: 1, deferred: 2, held: 1 },
     processes: names.map((name) => ({ name, isUp: true, sinceMs: nowMs - DAY_MS })),
@@ -39,6 +41,7 @@ function demoSystem(nowMs: number, done: Done): AdminServices['system'] {
         state = { ...state, logLevel: request.level && { level: request.level, untilMs: atMs + DAY_MS } };
       done(`machine ${gateway} ${Object.values(request).join(' ')}`, by);
     },
+    setRoutePassword: async () => ({ missingOn: [] }),
     answer: () => null,
   };
 }

@@ -15,6 +15,7 @@ export const demoSetup = (): Pick<AdminServices, 'settings' | 'setup'> => ({
       ...{
         entries: entriesOf('hostname: gateway.example.org'),
         pending: [],
+        version: '1',
         last: null,
         isRestarting: false,
         isMember: false,

@@ -20,6 +20,7 @@ const NO_STATE = {
   'a visit, which ends by itself': `OperatorSignedIn OperatorSessionUsed OperatorConfirmed OperatorSessionEnded OperatorAppCodeUsed
     OperatorPasskeyUsed PdfSessionEnded PdfAddressFailed PdfAddressCleared ApiRequestBegun ApiRequestEnded`,
   'the state is on the machine, and the event only says who acted': `RunLevelSet ProcessRestarted LogLevelSet ServerCertificateSet
+    HostPowerRequested RoutePasswordSet
     ServerCertificateRemoved ServerCertificateOrdered ServerCertificateOrderEnded NetworkChangeTried NetworkChangeKept NetworkChangeUndone`,
   'answers that change nothing before they are carried out': 'FirstRunAnswered FirstRunDeclined',
   'it is about the log itself': 'LogFormatRaised OfflineChangesMerged',

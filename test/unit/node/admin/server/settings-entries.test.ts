@@ -20,6 +20,19 @@ describe('the entries that operators may change', () => {
     }
   });
 
+  it('have a label, like all other entries', () => {
+    assert.deepEqual(
+      Object.keys(texts.settings.label).sort(),
+      ENTRY_NAMES.map((name) => name.replaceAll('.', '_')).sort(),
+    );
+  });
+
+  it('give sizes and durations to forms as numbers', () => {
+    const entries = entriesOf('send: {lifetimeMs: 2d, retryAfterMs: [1m, 5000]}');
+    const jsonOf = (name: string) => entries.find((entry) => entry.name === name)?.json;
+    assert.deepEqual([jsonOf('send.lifetimeMs'), jsonOf('send.retryAfterMs')], ['172800000', '[60000,5000]']);
+  });
+
   it('do not reveal a password embedded in a URL', () => {
     const text = 'send: {routes: [{domain: "*", host: "smtp://jo:hunter2@relay.example"}]}';
     const shown = JSON.stringify(entriesOf(text));

@@ -1,0 +1,158 @@
+/** A dialog that edits one configuration record, with errors at its fields. */
+import { Checkbox, NativeSelect, NumberInput, SimpleGrid, Textarea, TextInput } from '@mantine/core';
+import { type ReactNode, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { TextError } from '../../../api/error-text.ts';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { type Form, useForm } from '../../../components/use-form.ts';
+import {
+  type ConfigRecord,
+  type Field,
+  type FieldTexts,
+  idOf,
+  problemsOf,
+  reportedProblems,
+  textsOf,
+  withTexts,
+} from './record.ts';
+
+export interface RecordDialogProps {
+  /** The texts are `<topic>.field.<id>`, `<topic>.help.<id>` and `<topic>.choice.<id>.<value>`. */
+  readonly topic: string;
+  readonly title: string;
+  readonly explanation?: string;
+  readonly fields: readonly Field[];
+  readonly record: ConfigRecord;
+  /** Problems that depend on several fields or on other records, by field id. */
+  problems?(edited: ConfigRecord, texts: FieldTexts): Record<string, string | false | undefined>;
+  /** What precedes the paths of this record's fields in the gateway's error messages. */
+  placeOf?(edited: ConfigRecord): string;
+  children?(edited: ConfigRecord): ReactNode;
+  onSave(edited: ConfigRecord, reason: string, texts: FieldTexts): Promise<unknown>;
+  onEdit?(): void;
+  onClose(): void;
+}
+
+export function RecordDialog(props: RecordDialogProps) {
+  const { topic, fields } = props;
+  const { t } = useTranslation();
+  const [record] = useState(props.record);
+  const form = useForm(textsOf(fields, record), props.onEdit);
+  const texts = form.values;
+  const edited = withTexts(fields, record, texts);
+  const advanced = fields.filter(({ isAdvanced }) => isAdvanced);
+  const [isExpanded, setIsExpanded] = useState(() => advanced.some((field) => texts[idOf(field)]));
+
+  function check(problems: Record<string, string | false | undefined>): boolean {
+    if (advanced.some((field) => problems[idOf(field)])) setIsExpanded(true);
+    return form.check(problems);
+  }
+
+  async function save(reason: string): Promise<void> {
+    await props.onSave(edited, reason, texts).catch((error: Error) => {
+      const report = error instanceof TextError ? String(error.cause) : error.message;
+      throw check(reportedProblems(fields, props.placeOf?.(edited), report))
+        ? error
+        : new TextError('record.notSaved');
+    });
+  }
+
+  const inputs = (shown: readonly Field[]) => (
+    <SimpleGrid cols={{ base: 1, xs: 2 }} verticalSpacing="sm">
+      {shown.map((field) => (
+        <div key={field.path} style={field.isWide ? { gridColumn: '1 / -1' } : undefined}>
+          <FieldInput topic={topic} field={field} form={form} isFirst={field === fields[0]} />
+        </div>
+      ))}
+    </SimpleGrid>
+  );
+  return (
+    <ReasonDialog
+      size="lg"
+      needsReason={false}
+      title={props.title}
+      explanation={props.explanation}
+      action={t('record.save')}
+      validate={() =>
+        check(problemsOf(fields, record, texts, t)) && check(props.problems?.(edited, texts) ?? {})
+      }
+      onConfirm={save}
+      onClose={props.onClose}
+    >
+      {inputs(fields.filter(({ isAdvanced }) => !isAdvanced))}
+      {advanced.length > 0 && (
+        <details open={isExpanded} onToggle={({ currentTarget }) => setIsExpanded(currentTarget.open)}>
+          <summary style={{ cursor: 'pointer', paddingBlock: 4 }}>{t('record.advanced')}</summary>
+          {inputs(advanced)}
+        </details>
+      )}
+      {props.children?.(edited)}
+    </ReasonDialog>
+  );
+}
+
+interface FieldInputProps {
+  readonly topic: string;
+  readonly field: Field;
+  readonly form: Form<FieldTexts>;
+  readonly isFirst: boolean;
+}
+
+function FieldInput({ topic, field, form, isFirst }: FieldInputProps) {
+  const { t } = useTranslation();
+  const id = idOf(field);
+  const name = t(`${topic}.field.${id}`);
+  const { value, onChange, error } = form.field(id);
+  const texts = {
+    label: field.unit ? `${name} (${t(`record.unit.${field.unit}`)})` : name,
+    description: (!error && t(`${topic}.help.${id}`, { defaultValue: '' })) || undefined,
+    error,
+  };
+  if (field.kind === 'switch')
+    return (
+      <Checkbox
+        {...texts}
+        checked={value !== ''}
+        onChange={(event) => onChange(event.currentTarget.checked ? 'true' : '')}
+      />
+    );
+  const input = {
+    ...{ ...texts, value, onChange, withAsterisk: field.required, 'aria-required': field.required },
+    // Below the input, so that inputs in one row line up.
+    inputWrapperOrder: ['label', 'input', 'error', 'description'] as (
+      | 'label'
+      | 'input'
+      | 'error'
+      | 'description'
+    )[],
+    ...(isFirst && { 'data-autofocus': true }),
+  };
+  const placeholder = field.emptyAs ? undefined : field.fallback?.toString();
+  switch (field.kind) {
+    case 'choice': {
+      const label = (choice: string): string => t(`${topic}.choice.${id}.${choice || 'unset'}`);
+      return (
+        <NativeSelect
+          {...input}
+          data={field.choices?.map((choice) => ({ value: choice, label: label(choice) }))}
+        />
+      );
+    }
+    case 'number':
+      return (
+        <NumberInput
+          {...input}
+          onChange={(number) => onChange(String(number))}
+          placeholder={placeholder}
+          allowDecimal={field.unit !== undefined}
+          hideControls
+        />
+      );
+    case 'password':
+      return <TextInput {...input} type="password" autoComplete="new-password" />;
+    case 'lines':
+      return <Textarea {...input} autosize maxRows={8} spellCheck={false} />;
+    default:
+      return <TextInput {...input} placeholder={placeholder} spellCheck={false} autoComplete="off" />;
+  }
+}

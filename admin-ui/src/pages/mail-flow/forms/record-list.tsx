@@ -1,0 +1,214 @@
+/** A list of configuration records that is saved as a whole: its table, and the dialogs that add, edit, move and delete a row. */
+import { Group } from '@mantine/core';
+import { type ReactNode, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { TextError } from '../../../api/error-text.ts';
+import { AddButton, RowButton } from '../../../components/buttons.tsx';
+import { SelectField } from '../../../components/fields.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import type { Column } from '../../../components/list-view.ts';
+import { DataTable } from '../../../components/lists.tsx';
+import { BodyText } from '../../../components/text.tsx';
+import type { ConfigRecord, Field, FieldTexts } from './record.ts';
+import { RecordDialog } from './record-dialog.tsx';
+
+export interface RowChange<Row> {
+  readonly rows: readonly Row[];
+  readonly reason: string;
+  /** Absent if a row is deleted. */
+  readonly edited?: { readonly row: Row; readonly texts: FieldTexts };
+  /** Whether the operator has confirmed a warning. */
+  readonly isConfirmed: boolean;
+}
+
+/** Asks the operator to confirm, instead of saving. */
+export class SaveWarning extends Error {
+  readonly render: (isConfirmed: boolean, setIsConfirmed: (value: boolean) => void) => ReactNode;
+  constructor(render: SaveWarning['render']) {
+    super();
+    this.render = render;
+  }
+}
+
+export interface RecordList<Row> {
+  /** The prefix of the field texts. */
+  readonly topic: string;
+  /** The prefix of `list`, `add`, `edit`, `delete`, `deleteText` and `none`. Defaults to the topic. */
+  readonly texts?: string;
+  readonly rows: readonly Row[];
+  readonly fields: readonly Field[];
+  /** The values that a new row starts with. */
+  readonly blank: Partial<Row>;
+  readonly canEdit: boolean;
+  labelOf(row: Row): string;
+  /** Where a new row belongs. By default, at the end. */
+  positionOf?(row: Row, others: readonly Row[]): number;
+  /** Whether the operator chooses the position. */
+  readonly isOrdered?: boolean;
+  problems?(
+    row: Row,
+    others: readonly Row[],
+    texts: FieldTexts,
+    old?: Row,
+  ): Record<string, string | false | undefined>;
+  /** Shown in the dialogs. There is no row when one is deleted. */
+  notes?(row?: Row): ReactNode;
+  save(change: RowChange<Row>): Promise<unknown>;
+}
+
+/** `list` is as it was when the operator began, so that saving fails if someone else has changed it since. */
+export type RowAction<Row> = { readonly list: RecordList<Row> } & (
+  | { readonly kind: 'edit'; readonly row?: Row | undefined }
+  | { readonly kind: 'delete'; readonly row: Row }
+);
+
+export function RowDialog<Row extends ConfigRecord>({
+  action,
+  onClose,
+}: {
+  action: RowAction<Row>;
+  onClose(): void;
+}) {
+  const { t } = useTranslation();
+  const { list } = action;
+  const { topic, texts = topic } = list;
+  const old = action.row;
+  const others = list.rows.filter((row) => row !== old);
+  const [position, setPosition] = useState(old ? String(list.rows.indexOf(old)) : '');
+  const [warning, setWarning] = useState<SaveWarning | null>(null);
+  const [isConfirmed, setIsConfirmed] = useState(false);
+  const clearWarning = (): void => {
+    setWarning(null);
+    setIsConfirmed(false);
+  };
+  const save = (change: Omit<RowChange<Row>, 'isConfirmed'>) =>
+    list.save({ ...change, isConfirmed }).catch((error: unknown) => {
+      if (!(error instanceof SaveWarning)) throw error;
+      setWarning(error);
+      throw new TextError('record.unconfirmed');
+    });
+  if (action.kind === 'delete')
+    return (
+      <ReasonDialog
+        title={t(`${texts}.delete`, { name: list.labelOf(action.row) })}
+        explanation={t(`${texts}.deleteText`)}
+        action={t('record.delete')}
+        dangerous
+        needsReason={false}
+        onConfirm={(reason) => save({ rows: others, reason })}
+        onClose={onClose}
+      >
+        {list.notes?.()}
+        {warning?.render(isConfirmed, setIsConfirmed)}
+      </ReasonDialog>
+    );
+  const indexOf = (row: ConfigRecord): number =>
+    position === '' ? (list.positionOf?.(row as Row, others) ?? others.length) : Number(position);
+  const positions = [
+    ...(old ? [] : [{ value: '', label: t('record.automatic') }]),
+    { value: '0', label: t('record.first') },
+    ...others.map((row, index) => ({
+      value: String(index + 1),
+      label: t('record.after', { name: list.labelOf(row) }),
+    })),
+  ];
+  return (
+    <RecordDialog
+      topic={topic}
+      title={t(old ? `${texts}.edit` : `${texts}.add`)}
+      fields={list.fields}
+      record={old ?? list.blank}
+      problems={(row, typed) => list.problems?.(row as Row, others, typed, old) ?? {}}
+      placeOf={(row) => String(indexOf(row))}
+      onSave={(record, reason, typed) => {
+        const row = record as Row;
+        return save({ rows: others.toSpliced(indexOf(row), 0, row), reason, edited: { row, texts: typed } });
+      }}
+      onEdit={clearWarning}
+      onClose={onClose}
+    >
+      {(row) => (
+        <>
+          {list.isOrdered && others.length > 0 && (
+            <SelectField
+              label={t('record.position')}
+              data={positions}
+              value={position}
+              onChange={(value) => {
+                setPosition(value);
+                clearWarning();
+              }}
+            />
+          )}
+          {list.notes?.(row as Row)}
+          {warning?.render(isConfirmed, setIsConfirmed)}
+        </>
+      )}
+    </RecordDialog>
+  );
+}
+
+interface RecordTableProps<Row> {
+  readonly list: RecordList<Row>;
+  readonly columns: readonly Column<Row>[];
+  /** Defaults to all rows of the list. */
+  readonly rows?: readonly Row[];
+  /** Further buttons beside the heading. */
+  readonly aside?: ReactNode;
+}
+
+export function RecordTable<Row extends ConfigRecord>({
+  list,
+  columns,
+  rows = list.rows,
+  aside,
+}: RecordTableProps<Row>) {
+  const { t } = useTranslation();
+  const [action, setAction] = useState<RowAction<Row> | null>(null);
+  const { topic, texts = topic, canEdit, isOrdered } = list;
+  const number: Column<Row> = {
+    label: t('record.number'),
+    value: (row) => list.rows.indexOf(row) + 1,
+    width: '3rem',
+  };
+  const rowActions = (row: Row) =>
+    (['edit', 'delete'] as const).map((kind) => (
+      <RowButton
+        key={kind}
+        c={kind === 'delete' ? 'var(--mantine-color-error)' : undefined}
+        aria-label={`${t(`record.${kind}`)}: ${list.labelOf(row)}`}
+        onClick={() => setAction({ list, kind, row })}
+      >
+        {t(`record.${kind}`)}
+      </RowButton>
+    ));
+  return (
+    <>
+      <DataTable
+        name={t(`${texts}.list`)}
+        title={t(`${texts}.list`)}
+        aside={
+          <Group gap="xs">
+            {aside}
+            {canEdit && (
+              <AddButton size="xs" onClick={() => setAction({ list, kind: 'edit' })}>
+                {t(`${texts}.add`)}
+              </AddButton>
+            )}
+          </Group>
+        }
+        rows={rows}
+        columns={isOrdered ? [number, ...columns] : columns}
+        rowKey={(row) => String(list.rows.indexOf(row))}
+        ordered={isOrdered}
+        rowActions={canEdit ? rowActions : undefined}
+        empty={
+          <BodyText px="md" pb="md">
+            {t(`${texts}.none`)}
+          </BodyText>
+        }
+      />
+      {action && <RowDialog action={action} onClose={() => setAction(null)} />}
+    </>
+  );
+}

@@ -1,0 +1,142 @@
+/** Describes the fields of a configuration record, and converts between the record and the text in its form. */
+import type { TFunction } from 'i18next';
+import { formatNumber } from '../../../components/format.tsx';
+import { splitList } from '../../../components/use-form.ts';
+
+export type ConfigRecord = Readonly<Record<string, unknown>>;
+/** The text of each field, by `idOf`. */
+export type FieldTexts = Record<string, string>;
+
+const UNITS = { megabytes: 1024 ** 2, seconds: 1000, minutes: 60_000, hours: 3_600_000 } as const;
+
+export interface Field {
+  /** The key, or `parent.child`. */
+  readonly path: string;
+  /** A `list` is separated by commas, and `lines` by line breaks. A `password` is not part of the record. */
+  readonly kind: 'text' | 'list' | 'lines' | 'number' | 'numbers' | 'choice' | 'switch' | 'password';
+  /** The empty choice removes the key. */
+  readonly choices?: readonly string[];
+  /** What applies while the key is absent. */
+  readonly fallback?: string | number;
+  /** What an emptied field stores. By default, the key is removed. */
+  readonly emptyAs?: string;
+  readonly required?: boolean;
+  /** The unit of the input and of its bounds. The record has bytes or milliseconds. */
+  readonly unit?: keyof typeof UNITS;
+  readonly min?: number;
+  readonly max?: number;
+  /** The syntax of the text, or of each item. */
+  readonly syntax?: keyof typeof SYNTAXES;
+  readonly isAdvanced?: boolean;
+  readonly isWide?: boolean;
+}
+
+const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)(?:\.(?!$)|$)){4}$/;
+const isAddress = (text: string): boolean =>
+  IPV4.test(text) || (/^[\da-f:.]+$/i.test(text) && URL.canParse(`http://[${text}]/`));
+
+/** These catch typing errors early and in the operator's language. The gateway validates again. */
+const SYNTAXES = {
+  address: (text: string) => text === 'localhost' || isAddress(text),
+  range(text: string) {
+    const [, address = '', bits = '0'] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
+    return isAddress(address) && Number(bits) <= (address.includes(':') ? 128 : 32);
+  },
+  host: (text: string) => /^(?:smtp:(?:\/\/)?)?(?:mx:\*|[\p{L}\d._:[\]-]+)$/u.test(text),
+  domain: (text: string) => /^(?:[^\s@]*@)?[\p{L}\d.*_-]+$/u.test(text),
+};
+
+export const idOf = ({ path }: Pick<Field, 'path'>): string => path.replaceAll('.', '_');
+
+export const valueAt = (record: ConfigRecord, path: string): unknown =>
+  path.split('.').reduce<unknown>((part, key) => (part as ConfigRecord | null | undefined)?.[key], record);
+
+/** Undefined removes the key, and then a parent that has become empty. */
+export function withValue(record: ConfigRecord, path: string, value: unknown): ConfigRecord {
+  const [key = '', ...rest] = path.split('.');
+  const part =
+    rest.length > 0 ? withValue((record[key] ?? {}) as ConfigRecord, rest.join('.'), value) : value;
+  if (part !== undefined && (rest.length === 0 || Object.keys(part as object).length > 0))
+    return { ...record, [key]: part };
+  return Object.fromEntries(Object.entries(record).filter(([name]) => name !== key));
+}
+
+const sizeOf = ({ unit }: Field): number => (unit ? UNITS[unit] : 1);
+
+function textOf(field: Field, record: ConfigRecord): string {
+  const showsFallback = field.kind === 'choice' || field.emptyAs !== undefined;
+  const value = valueAt(record, field.path) ?? (showsFallback ? field.fallback : undefined);
+  if (value === undefined || value === false || value === field.emptyAs) return '';
+  const item = (part: unknown): string =>
+    String(typeof part === 'number' ? Number((part / sizeOf(field)).toFixed(3)) : part);
+  return [value]
+    .flat()
+    .map(item)
+    .join(field.kind === 'lines' ? '\n' : ', ');
+}
+
+export const textsOf = (fields: readonly Field[], record: ConfigRecord): FieldTexts =>
+  Object.fromEntries(fields.map((field) => [idOf(field), textOf(field, record)]));
+
+function itemsOf({ kind }: Field, text: string): string[] {
+  if (kind === 'list' || kind === 'numbers') return splitList(text);
+  return (kind === 'lines' ? text.split('\n') : [text]).map((item) => item.trim()).filter(Boolean);
+}
+
+function parsedValue(field: Field, text: string): unknown {
+  const items = itemsOf(field, text);
+  if (items.length === 0) return field.emptyAs;
+  const numbers = items.map((item) => Math.round(Number(item) * sizeOf(field)));
+  const values = { list: items, lines: items, numbers, number: numbers[0], switch: true };
+  return field.kind in values ? values[field.kind as keyof typeof values] : items[0];
+}
+
+export const changedFields = (fields: readonly Field[], record: ConfigRecord, texts: FieldTexts): Field[] =>
+  fields.filter((field) => texts[idOf(field)] !== textOf(field, record));
+
+/** Applies only the fields that were edited, so that every other key stays exactly as it is. */
+export const withTexts = (fields: readonly Field[], record: ConfigRecord, texts: FieldTexts): ConfigRecord =>
+  changedFields(fields, record, texts)
+    .filter(({ kind }) => kind !== 'password')
+    .reduce(
+      (result, field) => withValue(result, field.path, parsedValue(field, texts[idOf(field)] ?? '')),
+      record,
+    );
+
+function problemOf(field: Field, text: string, t: TFunction): string | undefined {
+  const { kind, syntax, min = 1, max = Number.MAX_SAFE_INTEGER } = field;
+  const items = itemsOf(field, text);
+  if (items.length === 0) return field.required ? t('record.problem.required') : undefined;
+  const invalid = syntax && items.find((item) => !SYNTAXES[syntax](item));
+  if (invalid) return t(`record.problem.${syntax}`, { value: invalid });
+  if (kind !== 'number' && kind !== 'numbers') return undefined;
+  const numbers = items.map(Number);
+  if (numbers.some(Number.isNaN)) return t('record.problem.number');
+  if (numbers.some((number) => number < min)) return t('record.problem.min', { min: formatNumber(min) });
+  return numbers.some((number) => number > max)
+    ? t('record.problem.max', { max: formatNumber(max) })
+    : undefined;
+}
+
+/** A value that the gateway already has is accepted, even outside the form's bounds. */
+export function problemsOf(fields: readonly Field[], record: ConfigRecord, texts: FieldTexts, t: TFunction) {
+  const changed = changedFields(fields, record, texts);
+  const checked = fields.filter((field) => changed.includes(field) || texts[idOf(field)] === '');
+  return Object.fromEntries(
+    checked.map((field) => [idOf(field), problemOf(field, texts[idOf(field)] ?? '', t)]),
+  );
+}
+
+/** Assigns lines such as `send.routes.2.host: …` to fields. `place` is what precedes the path, such as the row's index. */
+export function reportedProblems(
+  fields: readonly Field[],
+  place: string | undefined,
+  report: string,
+): FieldTexts {
+  const problems = fields.flatMap((field) => {
+    const path = place === undefined ? field.path : `${place}.${field.path}`;
+    const line = new RegExp(`(?:^|[ .])${path}(?:\\.\\d+)?: (.+)$`, 'm').exec(report);
+    return line ? [[idOf(field), line[1]]] : [];
+  });
+  return Object.fromEntries(problems);
+}

@@ -1,0 +1,118 @@
+/** Reads and saves settings for a form, and says where their values are stored. */
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { TextError } from '../../../api/error-text.ts';
+import { invalidate } from '../../../api/query-client.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { ButtonLink } from '../../../components/links.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { Hint } from '../../../components/text.tsx';
+import { toast } from '../../../components/toast.tsx';
+import { settingLabel } from '../../system/settings/setting-texts.ts';
+import {
+  type SettingsEntry,
+  type SettingsState,
+  useFollowChange,
+  useScopeName,
+} from '../../system/settings/settings-change.tsx';
+
+const entryOf = ({ entries }: SettingsState, name: string): SettingsEntry | undefined =>
+  entries.find((entry) => entry.name === name);
+
+export const settingValue = <Value,>(state: SettingsState, name: string): Value | undefined =>
+  JSON.parse(entryOf(state, name)?.json || 'null') ?? undefined;
+
+/** A form shows the value that applies to this gateway, so it changes the value where that comes from. */
+function scopeOf(state: SettingsState, name: string): string {
+  const { source = 'default', defaultScope = 'file' } = entryOf(state, name) ?? {};
+  return source === 'default' ? defaultScope : source;
+}
+
+const isFixed = (state: SettingsState, name: string): boolean =>
+  !state.isWritable && scopeOf(state, name) === 'file';
+
+export function useSettingsForm(state: SettingsState) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const follow = useFollowChange();
+  const scopeName = useScopeName();
+  return {
+    canEdit: (name: string): boolean => can('settings.changeNetwork') && !isFixed(state, name),
+    /** An undefined value restores the default. */
+    async save(values: Readonly<Record<string, unknown>>, reason: string): Promise<void> {
+      const entries = Object.entries(values).map(([name, value]) => ({
+        name,
+        value: JSON.stringify(value) ?? null,
+        scope: scopeOf(state, name),
+      }));
+      if (entries.length === 0) return;
+      const outcome = await api.settings.changeNetwork
+        .mutate({ entries, version: state.version, reason })
+        .catch((error: unknown) => {
+          void invalidate(['settings']);
+          throw error;
+        });
+      if (outcome.kind === 'put-back') throw new TextError('record.rolledBack', { cause: outcome.problem });
+      for (const { gateway, by } of outcome.overridden ?? [])
+        toast(
+          t(by === 'file' ? 'settings.overriddenByFile' : 'settings.overridden', {
+            gateway,
+            scope: scopeName(by),
+          }),
+          'warn',
+        );
+      if (outcome.kind === 'written') toast(t('record.needsRestart', { detail: outcome.problem }), 'warn');
+      else if (outcome.kind !== 'restarting') toast(t('record.saved'));
+      await follow(outcome);
+    },
+  };
+}
+
+interface NoteProps {
+  readonly state: SettingsState;
+  readonly names: readonly string[];
+}
+
+/** For a page: the settings that the form cannot change, or changes only on this gateway. */
+export function SourceNotice({ state, names }: NoteProps) {
+  const { t } = useTranslation();
+  const labels = (matching: readonly string[]): string =>
+    matching.map((name) => settingLabel(t, name)).join(', ');
+  const fixed = names.filter((name) => isFixed(state, name));
+  const local = names.filter(
+    (name) => state.isMember && !fixed.includes(name) && entryOf(state, name)?.source === 'file',
+  );
+  return (
+    <>
+      {fixed.length > 0 && (
+        <Notice tone="calm">{t('record.fixed', { names: labels(fixed), file: state.file })}</Notice>
+      )}
+      {local.length > 0 && (
+        <Notice tone="warn">{t('record.local', { names: labels(local), node: state.node })}</Notice>
+      )}
+    </>
+  );
+}
+
+/** For a dialog: what saving does. */
+export function SaveNote({ state, names }: NoteProps) {
+  const { t } = useTranslation();
+  const scopeName = useScopeName();
+  const scopes = [...new Set(names.map((name) => scopeName(scopeOf(state, name))))].join(', ');
+  return (
+    <Hint>
+      {state.isMember && `${t('settings.appliesTo')}: ${scopes}. `}
+      {t('record.restarts')}
+    </Hint>
+  );
+}
+
+/** Opens a setting in the expert view. */
+export function YamlLink({ name }: { name: string }) {
+  const { t } = useTranslation();
+  return (
+    <ButtonLink variant="subtle" size="xs" to="/system/settings" search={{ open: name }}>
+      {t('record.yaml')}
+    </ButtonLink>
+  );
+}

@@ -1,0 +1,79 @@
+/** A group of limits, with the value and the source of each, and a dialog that changes them. */
+import { type ReactNode, useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { SecondaryButton } from '../../../components/buttons.tsx';
+import { formatBytes, formatDuration, formatNumber } from '../../../components/format.tsx';
+import { Surface } from '../../../components/layout.tsx';
+import { Table } from '../../../components/table.tsx';
+import { type ConfigRecord, changedFields, type Field, idOf, valueAt } from '../forms/record.ts';
+import { RecordDialog } from '../forms/record-dialog.tsx';
+
+interface LimitsCardProps {
+  readonly title: string;
+  readonly fields: readonly Field[];
+  readonly record: ConfigRecord;
+  /** Shown in the dialog. */
+  readonly note: ReactNode;
+  canEdit(field: Field): boolean;
+  sourceOf(field: Field): string;
+  /** `paths` are those of the fields that were edited. */
+  onSave(edited: ConfigRecord, paths: readonly string[], reason: string): Promise<unknown>;
+}
+
+export function LimitsCard({ title, fields, record, note, canEdit, sourceOf, onSave }: LimitsCardProps) {
+  const { t } = useTranslation();
+  // As they were when the dialog opened, so that only what the operator edits is saved.
+  const [opened, setOpened] = useState<Pick<LimitsCardProps, 'record' | 'onSave'> | null>(null);
+  const editable = fields.filter(canEdit);
+
+  function formatValue(field: Field): string {
+    const value = valueAt(record, field.path) ?? field.fallback;
+    if (field.kind === 'choice') return t(`limits.choice.${idOf(field)}.${value}`);
+    const format = (amount: number): string =>
+      field.unit === 'megabytes'
+        ? formatBytes(amount)
+        : field.unit
+          ? formatDuration(amount * 1000)
+          : formatNumber(amount);
+    return [value as number].flat().map(format).join(', ');
+  }
+
+  const edit = editable.length > 0 && (
+    <SecondaryButton
+      size="xs"
+      aria-label={`${t('record.edit')}: ${title}`}
+      onClick={() => setOpened({ record, onSave })}
+    >
+      {t('record.edit')}
+    </SecondaryButton>
+  );
+  return (
+    <Surface title={title} aside={edit} flush>
+      <Table
+        name={title}
+        rows={fields}
+        rowKey={idOf}
+        columns={[
+          { label: t('settings.entry'), value: (field) => t(`limits.field.${idOf(field)}`), width: '45%' },
+          { label: t('settings.value'), value: formatValue, width: '30%' },
+          { label: t('settings.source'), value: sourceOf },
+        ]}
+      />
+      {opened && (
+        <RecordDialog
+          topic="limits"
+          title={title}
+          fields={editable}
+          record={opened.record}
+          onSave={(edited, reason, texts) => {
+            const paths = changedFields(editable, opened.record, texts).map(({ path }) => path);
+            return opened.onSave(edited, paths, reason);
+          }}
+          onClose={() => setOpened(null)}
+        >
+          {() => note}
+        </RecordDialog>
+      )}
+    </Surface>
+  );
+}

@@ -1,0 +1,141 @@
+/** The limits for receiving mail, which are in the event log, and those for delivering it, which are settings. */
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { invalidate } from '../../../api/query-client.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { PageHeader } from '../../../components/layout.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { Hint } from '../../../components/text.tsx';
+import { toast } from '../../../components/toast.tsx';
+import { type SettingsState, useScopeName, WithSettings } from '../../system/settings/settings-change.tsx';
+import { type ConfigRecord, type Field, valueAt, withValue } from '../forms/record.ts';
+import { type RecordList, RecordTable } from '../forms/record-list.tsx';
+import { SaveNote, SourceNotice, settingValue, useSettingsForm } from '../forms/setting-form.tsx';
+import { LimitsCard } from './limits-card.tsx';
+
+const INCOMING: readonly Field[] = [
+  { path: 'sizeBytesMax', kind: 'number', unit: 'megabytes', min: 0.1, max: 2048 },
+  { path: 'recipientsMax', kind: 'number', max: 100_000 },
+  { path: 'connectionsMax', kind: 'number', max: 100_000 },
+  { path: 'connectionsPerPeerMax', kind: 'number', max: 100_000 },
+  { path: 'idleTimeoutMs', kind: 'number', unit: 'seconds', min: 5, max: 3600 },
+  { path: 'receivedLinesMax', kind: 'number', max: 1000 },
+  ...['peerName', 'heloName', 'senderDomain', 'recipientDomain'].map(
+    (check): Field => ({
+      path: `dns.${check}`,
+      kind: 'choice',
+      choices: ['off', 'later', 'refuse'],
+      fallback: 'off',
+    }),
+  ),
+  { path: 'sessionLog', kind: 'choice', choices: ['none', 'sessions', 'commands'], isWide: true },
+];
+
+const OUTGOING: readonly Field[] = [
+  { path: 'send.lifetimeMs', kind: 'number', unit: 'hours', max: 720 },
+  { path: 'send.delayNoticeAfterMs', kind: 'number', unit: 'hours', min: 0.25, max: 720 },
+  { path: 'send.retryAfterMs', kind: 'numbers', unit: 'minutes', max: 1440 },
+  { path: 'send.perDestinationMax', kind: 'number', max: 1000 },
+  { path: 'send.connectTimeoutMs', kind: 'number', unit: 'seconds', min: 5, max: 600 },
+  { path: 'send.idleTimeoutMs', kind: 'number', unit: 'seconds', min: 30, max: 3600 },
+];
+
+const PROVIDERS = 'send.providers';
+const PROVIDER_FIELDS: readonly Field[] = [
+  { path: 'mx', kind: 'list', required: true, syntax: 'domain', isWide: true },
+  { path: 'connectionsMax', kind: 'number' },
+  { path: 'mailsPerMinute', kind: 'number' },
+];
+
+export function LimitsPage() {
+  const { t } = useTranslation();
+  const can = useCan();
+  return (
+    <>
+      <PageHeader title={t('nav.page.limits')} lead={t('limits.lead')} />
+      {can('door.state') && <IncomingLimits />}
+      {can('settings.state') && <WithSettings>{(state) => <OutgoingLimits state={state} />}</WithSettings>}
+    </>
+  );
+}
+
+function IncomingLimits() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const query = useQuery({ queryKey: ['connection-rules'], queryFn: () => api.door.state.query() }); // legacy name
+
+  async function save(edited: ConfigRecord, paths: readonly string[], reason: string): Promise<void> {
+    if (paths.length === 0) return;
+    const keys = paths.map((path) => path.replace(/\..*/, ''));
+    const limits = Object.fromEntries(keys.map((key) => [key, edited[key] ?? null]));
+    await api.door.setLimits.mutate({ limits, reason }); // legacy name
+    toast(t('record.saved'));
+    await invalidate(['connection-rules']);
+  }
+
+  return (
+    <QueryResult query={query}>
+      {({ limits }) => (
+        <LimitsCard
+          title={t('limits.incoming')}
+          fields={INCOMING}
+          record={Object.fromEntries(limits.map(({ name, value }) => [name, value]))}
+          note={<Hint>{t('limits.incomingNote')}</Hint>}
+          canEdit={() => can('door.setLimits')}
+          sourceOf={({ path }) => t(`limits.from.${limits.find(({ name }) => path.startsWith(name))?.from}`)}
+          onSave={save}
+        />
+      )}
+    </QueryResult>
+  );
+}
+
+type Provider = {
+  readonly mx: readonly string[];
+  readonly connectionsMax?: number;
+  readonly mailsPerMinute?: number;
+};
+
+function OutgoingLimits({ state }: { state: SettingsState }) {
+  const { t } = useTranslation();
+  const form = useSettingsForm(state);
+  const scopeName = useScopeName();
+  const names = OUTGOING.map(({ path }) => path);
+  const providers: RecordList<Provider> = {
+    topic: 'providers',
+    rows: settingValue<Provider[]>(state, PROVIDERS) ?? [],
+    fields: PROVIDER_FIELDS,
+    blank: {},
+    canEdit: form.canEdit(PROVIDERS),
+    labelOf: ({ mx }) => mx.join(', '),
+    notes: () => <SaveNote state={state} names={[PROVIDERS]} />,
+    save: ({ rows, reason }) => form.save({ [PROVIDERS]: rows }, reason),
+  };
+  return (
+    <>
+      <SourceNotice state={state} names={[...names, PROVIDERS]} />
+      <LimitsCard
+        title={t('limits.outgoing')}
+        fields={OUTGOING}
+        record={names.reduce((record, name) => withValue(record, name, settingValue(state, name)), {})}
+        note={<SaveNote state={state} names={names} />}
+        canEdit={({ path }) => form.canEdit(path)}
+        sourceOf={({ path }) =>
+          scopeName(state.entries.find(({ name }) => name === path)?.source ?? 'default')
+        }
+        onSave={(edited, paths, reason) =>
+          form.save(Object.fromEntries(paths.map((path) => [path, valueAt(edited, path)])), reason)
+        }
+      />
+      <RecordTable
+        list={providers}
+        columns={[
+          { label: t('providers.field.mx'), value: providers.labelOf },
+          { label: t('providers.field.connectionsMax'), value: (row) => row.connectionsMax ?? null },
+          { label: t('providers.field.mailsPerMinute'), value: (row) => row.mailsPerMinute ?? null },
+        ]}
+      />
+    </>
+  );
+}

@@ -1,0 +1,173 @@
+/** The addresses and ports on which the gateway accepts mail. */
+import { Group } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { SecondaryButton } from '../../../components/buttons.tsx';
+import { ReasonButton } from '../../../components/form-dialog.tsx';
+import { Card, PageHeader } from '../../../components/layout.tsx';
+import { BodyText, StatusBadge } from '../../../components/text.tsx';
+import { type SettingsState, WithSettings } from '../../system/settings/settings-change.tsx';
+import { type ConfigRecord, type Field, textsOf } from '../forms/record.ts';
+import { RecordDialog } from '../forms/record-dialog.tsx';
+import { type RecordList, RecordTable } from '../forms/record-list.tsx';
+import { SaveNote, SourceNotice, settingValue, useSettingsForm, YamlLink } from '../forms/setting-form.tsx';
+
+const LISTENERS = 'receive.listeners';
+const SUBMISSION = 'receive.submission';
+const LOOPBACK = '127.0.0.1';
+
+type Listener = {
+  readonly name: string;
+  readonly zone: 'inside' | 'outside';
+  readonly address?: string;
+  readonly port: number;
+  readonly peers?: string | readonly string[];
+};
+
+const PEERS: Field = { path: 'peers', kind: 'list', syntax: 'range', isWide: true };
+const PROXIES: Field = { ...PEERS, path: 'proxyProtocol', isAdvanced: true };
+
+const FIELDS: readonly Field[] = [
+  { path: 'name', kind: 'text', required: true },
+  { path: 'zone', kind: 'choice', choices: ['outside', 'inside'] },
+  { path: 'address', kind: 'text', syntax: 'address' },
+  { path: 'port', kind: 'number', required: true, max: 65_535 },
+  PEERS,
+  PROXIES,
+  { path: 'organisation', kind: 'text', isAdvanced: true, isWide: true },
+];
+
+const SUBMISSION_FIELDS: readonly Field[] = [
+  { path: 'address', kind: 'text', syntax: 'address', fallback: '0.0.0.0', isWide: true },
+  { path: 'port', kind: 'number', fallback: 587, emptyAs: 'none', max: 65_535 },
+  { path: 'tlsPort', kind: 'number', fallback: 465, emptyAs: 'none', max: 65_535 },
+  PEERS,
+  PROXIES,
+];
+
+export function ListenersPage() {
+  const { t } = useTranslation();
+  return (
+    <>
+      <PageHeader title={t('nav.page.listeners')} lead={t('listeners.lead')} />
+      <WithSettings>
+        {(state) => (
+          <>
+            <SourceNotice state={state} names={[LISTENERS, SUBMISSION]} />
+            <Listeners state={state} />
+            <SubmissionCard state={state} />
+          </>
+        )}
+      </WithSettings>
+    </>
+  );
+}
+
+const peersOf = ({ peers = [] }: Listener): readonly string[] => [peers].flat();
+
+function Listeners({ state }: { state: SettingsState }) {
+  const { t } = useTranslation();
+  const form = useSettingsForm(state);
+  // A shared listener may leave its address to each gateway's file.
+  const ownAddresses = settingValue<Record<string, string>>(state, 'receive.addresses') ?? {};
+  const addressOf = ({ name, address }: Listener): string => address ?? ownAddresses[name] ?? LOOPBACK;
+  const list: RecordList<Listener> = {
+    topic: 'listeners',
+    rows: settingValue<Listener[]>(state, LISTENERS) ?? [],
+    fields: FIELDS,
+    blank: { zone: 'outside', address: '0.0.0.0' },
+    canEdit: form.canEdit(LISTENERS),
+    labelOf: ({ name }) => name,
+    problems(row, others) {
+      const address = addressOf(row);
+      const isLocal = /^(?:127\.|::1$|localhost$)/.test(address);
+      const isOpen = peersOf(row).length === 0 || peersOf(row).some((range) => /\/0+$/.test(range));
+      const rival = others.find(
+        (other) =>
+          other.port === row.port &&
+          (addressOf(other) === address || [address, addressOf(other)].includes('0.0.0.0')),
+      );
+      return {
+        name: others.some(({ name }) => name === row.name) && t('record.problem.nameTaken'),
+        port: rival && t('listeners.portTaken', { name: rival.name }),
+        peers: row.zone === 'inside' && !isLocal && isOpen && t('listeners.openRelay'),
+      };
+    },
+    notes: () => <SaveNote state={state} names={[LISTENERS]} />,
+    save: ({ rows, reason }) => form.save({ [LISTENERS]: rows }, reason),
+  };
+  const zoneOf = ({ zone }: Listener): string => t(`listeners.choice.zone.${zone}`);
+  return (
+    <RecordTable
+      list={list}
+      aside={<YamlLink name={LISTENERS} />}
+      columns={[
+        { label: t('listeners.field.name'), value: list.labelOf },
+        {
+          label: t('listeners.field.zone'),
+          value: zoneOf,
+          render: (row) => (
+            <StatusBadge tone={row.zone === 'inside' ? 'calm' : 'none'}>{zoneOf(row)}</StatusBadge>
+          ),
+        },
+        { label: t('listeners.field.address'), value: addressOf },
+        { label: t('listeners.field.port'), value: ({ port }) => String(port) },
+        {
+          label: t('listeners.field.peers'),
+          value: (row) => peersOf(row).join(', ') || t('listeners.anyClient'),
+        },
+      ]}
+    />
+  );
+}
+
+function SubmissionCard({ state }: { state: SettingsState }) {
+  const { t } = useTranslation();
+  const form = useSettingsForm(state);
+  // The form as it was when the dialog opened, so that saving fails if someone else has changed the settings since.
+  const [editing, setEditing] = useState<typeof form | null>(null);
+  const record = settingValue<ConfigRecord>(state, SUBMISSION);
+  const { address, port, tlsPort } = textsOf(SUBMISSION_FIELDS, record ?? {});
+  const ports = [port && `${port} (STARTTLS)`, tlsPort && `${tlsPort} (TLS)`].filter(Boolean).join(', ');
+  const note = <SaveNote state={state} names={[SUBMISSION]} />;
+  return (
+    <Card title={t('submission.title')}>
+      <BodyText>
+        {record ? t('submission.on', { address: address || '0.0.0.0', ports }) : t('submission.off')}
+      </BodyText>
+      {form.canEdit(SUBMISSION) && (
+        <Group gap="xs">
+          <SecondaryButton onClick={() => setEditing(form)}>
+            {t(record ? 'submission.edit' : 'submission.enable')}
+          </SecondaryButton>
+          {record && (
+            <ReasonButton
+              button={<SecondaryButton>{t('submission.disable')}</SecondaryButton>}
+              title={t('submission.disable')}
+              explanation={t('submission.disableText')}
+              dangerous
+              needsReason={false}
+              onConfirm={(reason) => form.save({ [SUBMISSION]: undefined }, reason)}
+            >
+              {note}
+            </ReasonButton>
+          )}
+        </Group>
+      )}
+      {editing && (
+        <RecordDialog
+          topic="submission"
+          title={t('submission.title')}
+          fields={SUBMISSION_FIELDS}
+          record={record ?? {}}
+          problems={(_, texts) => ({ port: texts.port === texts.tlsPort && t('submission.ports') })}
+          placeOf={() => SUBMISSION}
+          onSave={(edited, reason) => editing.save({ [SUBMISSION]: edited }, reason)}
+          onClose={() => setEditing(null)}
+        >
+          {() => note}
+        </RecordDialog>
+      )}
+    </Card>
+  );
+}

@@ -1,0 +1,58 @@
+/** A row of `send.routes` as it is written, and the order of such rows. */
+import { splitList } from '../../../components/use-form.ts';
+
+export type Route = {
+  readonly domain: string;
+  readonly host: string;
+  readonly otherHosts?: string[];
+  readonly port?: number;
+  readonly tls?: 'none' | 'opportunistic' | 'mandatory' | 'verified';
+  readonly user?: string;
+  readonly passwordFile?: string;
+};
+
+/** The host of a route that delivers to the recipient's own MX hosts. */
+export const RECIPIENT_MX = 'mx:*';
+
+const patternsOf = ({ domain = '' }: Partial<Route>): string[] =>
+  splitList(domain.toLowerCase()).map((text) => text.replace(/^\*?@/, '').replace(/^\*\./, '.'));
+
+export const isSmartHost = (route: Route): boolean => patternsOf(route).includes('*');
+
+function includes(pattern: string, other: string): boolean {
+  if (pattern.includes('@')) return pattern === other;
+  const wildcard = pattern
+    .replace(/^\./, '*.')
+    .replace(/[^\w*]/g, '\\$&')
+    .replaceAll('*', '.*');
+  return new RegExp(`^${wildcard}$`).test(other.replace(/^.*@/, ''));
+}
+
+/** Whether `earlier` takes all the mail that `route` matches. */
+export const shadows = (earlier: Route, route: Route): boolean =>
+  patternsOf(route).every((other) => patternsOf(earlier).some((pattern) => includes(pattern, other)));
+
+/** The first route that takes any of the mail that `route` matches. */
+export const firstOverlapping = (route: Route, others: readonly Route[]): Route | undefined =>
+  others.find((other) => patternsOf(route).some((domain) => shadows(other, { ...route, domain })));
+
+/** Behind more specific routes, and ahead of more general ones. */
+export function routePosition(route: Route, others: readonly Route[]): number {
+  const general = firstOverlapping(route, others);
+  return general ? others.indexOf(general) : others.length;
+}
+
+/** A password is sent only to the server, and with the TLS mode and user, for which it was entered. */
+export const passwordTarget = ({
+  host,
+  otherHosts = [],
+  port = 25,
+  tls = 'opportunistic',
+  user = '',
+}: Route) => ({
+  host,
+  otherHosts,
+  port,
+  tls,
+  user,
+});

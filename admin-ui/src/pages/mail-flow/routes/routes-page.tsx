@@ -1,0 +1,95 @@
+/** Where mail is delivered: the smart host, and the routes for individual domains and addresses. */
+import { Button, Group } from '@mantine/core';
+import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
+import { SecondaryButton } from '../../../components/buttons.tsx';
+import { Card, PageHeader } from '../../../components/layout.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { BodyText, Hint, ItemTitle } from '../../../components/text.tsx';
+import { type SettingsState, WithSettings } from '../../system/settings/settings-change.tsx';
+import { type RecordList, RecordTable, type RowAction, RowDialog } from '../forms/record-list.tsx';
+import { SourceNotice, settingValue, YamlLink } from '../forms/setting-form.tsx';
+import { isSmartHost, type Route } from './route.ts';
+import { Recipients, ROUTES, serverOf, TlsBadge, tlsOf, useRoutes } from './use-routes.tsx';
+
+export function RoutesPage() {
+  const { t } = useTranslation();
+  return (
+    <>
+      <PageHeader title={t('nav.page.routes')} lead={t('routes.lead')} />
+      <WithSettings>{(state) => <Routes state={state} />}</WithSettings>
+    </>
+  );
+}
+
+function Routes({ state }: { state: SettingsState }) {
+  const { t } = useTranslation();
+  const list = useRoutes(state);
+  return (
+    <>
+      {settingValue(state, 'tryOut') === true && <Notice tone="warn">{t('routes.demo')}</Notice>}
+      <SourceNotice state={state} names={[ROUTES]} />
+      <SmartHostCard routes={list} />
+      <RecordTable
+        list={list}
+        aside={<YamlLink name={ROUTES} />}
+        columns={[
+          {
+            label: t('routes.field.domain'),
+            value: list.labelOf,
+            render: (route) => <Recipients route={route} list={list} />,
+          },
+          {
+            label: t('routes.field.host'),
+            value: (route) => [serverOf(t, route), ...(route.otherHosts ?? [])].join(', '),
+          },
+          {
+            label: t('routes.field.tls'),
+            value: (route) => tlsOf(t, route),
+            render: (route) => <TlsBadge route={route} />,
+          },
+          { label: t('routes.field.user'), value: (route) => route.user ?? null },
+        ]}
+      />
+    </>
+  );
+}
+
+function SmartHostCard({ routes }: { routes: RecordList<Route> }) {
+  const { t } = useTranslation();
+  const [action, setAction] = useState<RowAction<Route> | null>(null);
+  const row = routes.rows.find(isSmartHost);
+  const list = {
+    ...routes,
+    texts: 'routes.smartHost',
+    fields: routes.fields.filter(({ path }) => path !== 'domain'),
+    blank: { domain: '*' },
+    isOrdered: false,
+  };
+  return (
+    <Card title={t('routes.smartHost.title')}>
+      {row ? (
+        <Group gap="sm">
+          <ItemTitle>{serverOf(t, row)}</ItemTitle>
+          <TlsBadge route={row} />
+          {row.user && <Hint long>{t('routes.smartHost.user', { user: row.user })}</Hint>}
+        </Group>
+      ) : (
+        <BodyText>{t('routes.smartHost.none')}</BodyText>
+      )}
+      {list.canEdit && (
+        <Group gap="xs">
+          <Button onClick={() => setAction({ list, kind: 'edit', row })}>
+            {t(row ? 'routes.smartHost.edit' : 'routes.smartHost.add')}
+          </Button>
+          {row && (
+            <SecondaryButton onClick={() => setAction({ list, kind: 'delete', row })}>
+              {t('routes.smartHost.delete')}
+            </SecondaryButton>
+          )}
+        </Group>
+      )}
+      {action && <RowDialog action={action} onClose={() => setAction(null)} />}
+    </Card>
+  );
+}

@@ -1,0 +1,123 @@
+/** The routes as an editable list. The smart host and the TLS requirements for partner domains are rows of it. */
+import type { TFunction } from 'i18next';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { Notice } from '../../../components/notice.tsx';
+import { StatusBadge } from '../../../components/text.tsx';
+import { toast } from '../../../components/toast.tsx';
+import type { SettingsState } from '../../system/settings/settings-change.tsx';
+import { type Field, withValue } from '../forms/record.ts';
+import type { RecordList } from '../forms/record-list.tsx';
+import { SaveNote, settingValue, useSettingsForm } from '../forms/setting-form.tsx';
+import { isSmartHost, passwordTarget, RECIPIENT_MX, type Route, routePosition, shadows } from './route.ts';
+
+export const ROUTES = 'send.routes';
+
+const FIELDS: readonly Field[] = [
+  { path: 'domain', kind: 'text', required: true, isWide: true },
+  { path: 'host', kind: 'text', required: true, syntax: 'host' },
+  { path: 'port', kind: 'number', fallback: 25, max: 65_535 },
+  {
+    path: 'tls',
+    kind: 'choice',
+    choices: ['verified', 'mandatory', 'opportunistic', 'none'],
+    fallback: 'opportunistic',
+    isWide: true,
+  },
+  { path: 'user', kind: 'text' },
+  { path: 'password', kind: 'password' },
+  { path: 'otherHosts', kind: 'list', syntax: 'host', isAdvanced: true, isWide: true },
+  { path: 'spread', kind: 'switch', isAdvanced: true, isWide: true },
+  { path: 'connectionsMax', kind: 'number', isAdvanced: true },
+  { path: 'mailsPerMinute', kind: 'number', isAdvanced: true },
+];
+
+export const serverOf = (t: TFunction, { host, port }: Route): string =>
+  host === RECIPIENT_MX ? t('routes.recipientMx') : port === undefined ? host : `${host}:${port}`;
+
+export const tlsOf = (t: TFunction, { tls = 'opportunistic' }: Route): string =>
+  t(`routes.choice.tls.${tls}`);
+
+const TLS_TONES = { verified: 'good', mandatory: 'calm', opportunistic: 'none', none: 'warn' } as const;
+
+export function TlsBadge({ route }: { route: Route }) {
+  const { t } = useTranslation();
+  return (
+    <StatusBadge tone={TLS_TONES[route.tls ?? 'opportunistic']} wraps>
+      {tlsOf(t, route)}
+    </StatusBadge>
+  );
+}
+
+/** A route's recipients, with a warning if an earlier route takes all their mail. */
+export function Recipients({ route, list: { rows, labelOf } }: { route: Route; list: RecordList<Route> }) {
+  const { t } = useTranslation();
+  const isUnused = rows.slice(0, rows.indexOf(route)).some((earlier) => shadows(earlier, route));
+  return (
+    <>
+      {labelOf(route)}{' '}
+      {isUnused && (
+        <StatusBadge tone="bad" wraps>
+          {t('routes.unused')}
+        </StatusBadge>
+      )}
+    </>
+  );
+}
+
+const hasSameTarget = (a: Route, b: Route): boolean =>
+  JSON.stringify(passwordTarget(a)) === JSON.stringify(passwordTarget(b));
+
+export function useRoutes(state: SettingsState): RecordList<Route> {
+  const { t } = useTranslation();
+  const form = useSettingsForm(state);
+  const credentials = settingValue<Route[]>(state, 'send.credentials') ?? [];
+  return {
+    topic: 'routes',
+    rows: settingValue<Route[]>(state, ROUTES) ?? [],
+    fields: FIELDS,
+    blank: {},
+    canEdit: form.canEdit(ROUTES),
+    isOrdered: true,
+    labelOf: (route) => (isSmartHost(route) ? t('routes.allOthers') : route.domain),
+    positionOf: routePosition,
+    problems(route, others, { password }, old) {
+      const hasPassword = [...(old ? [old] : []), ...credentials].some((known) =>
+        hasSameTarget(known, route),
+      );
+      const isDuplicate = others.some((other) => shadows(other, route) && shadows(route, other));
+      return {
+        domain: route.domain !== old?.domain && isDuplicate && t('routes.duplicate'),
+        user: !route.user && !!password && t('record.problem.required'),
+        password:
+          !!route.user &&
+          !password &&
+          !hasPassword &&
+          t(old?.user ? 'routes.passwordAgain' : 'record.problem.required'),
+      };
+    },
+    notes: (route) => (
+      <>
+        {route?.user && route.tls === 'none' && <Notice tone="warn">{t('routes.plainPassword')}</Notice>}
+        <SaveNote state={state} names={[ROUTES]} />
+      </>
+    ),
+    async save({ rows, reason, edited }) {
+      const password = edited?.texts.password;
+      if (edited && password) {
+        const { missingOn } = await api.settings.setRoutePassword.mutate({
+          ...passwordTarget(edited.row),
+          password,
+          reason,
+        });
+        if (missingOn.length > 0) toast(t('routes.passwordMissing', { names: missingOn.join(', ') }), 'warn');
+      }
+      // A password file would take precedence over the new password.
+      const dropsFile = (route: Route): boolean => route === edited?.row && (!!password || !route.user);
+      const routes = rows.map((route) =>
+        dropsFile(route) ? withValue(route, 'passwordFile', undefined) : route,
+      );
+      await form.save({ [ROUTES]: routes }, reason);
+    },
+  };
+}

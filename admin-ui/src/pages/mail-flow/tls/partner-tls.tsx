@@ -1,0 +1,65 @@
+/** TLS requirements for partner domains. Each is a route to the domain's own MX hosts. */
+import { useTranslation } from 'react-i18next';
+import { Notice } from '../../../components/notice.tsx';
+import type { SettingsState } from '../../system/settings/settings-change.tsx';
+import type { Field } from '../forms/record.ts';
+import { type RecordList, RecordTable } from '../forms/record-list.tsx';
+import { SourceNotice } from '../forms/setting-form.tsx';
+import { firstOverlapping, RECIPIENT_MX, type Route } from '../routes/route.ts';
+import { Recipients, ROUTES, serverOf, TlsBadge, tlsOf, useRoutes } from '../routes/use-routes.tsx';
+
+const FIELDS: readonly Field[] = [
+  { path: 'domain', kind: 'text', required: true, syntax: 'domain', isWide: true },
+  {
+    path: 'tls',
+    kind: 'choice',
+    choices: ['verified', 'mandatory', 'opportunistic', 'none'],
+    fallback: 'opportunistic',
+    isWide: true,
+  },
+];
+
+export function PartnerTls({ state }: { state: SettingsState }) {
+  const { t } = useTranslation();
+  const routes = useRoutes(state);
+  const isDirect = ({ host }: Route): boolean => host === RECIPIENT_MX;
+  const list: RecordList<Route> = {
+    ...routes,
+    texts: 'routes.partner',
+    fields: FIELDS,
+    blank: { host: RECIPIENT_MX, tls: 'verified' },
+    isOrdered: false,
+    notes(route) {
+      const bypassed = route?.domain && firstOverlapping(route, routes.rows);
+      return (
+        <>
+          {bypassed && !isDirect(bypassed) && (
+            <Notice tone="warn">{t('routes.partner.bypasses', { server: serverOf(t, bypassed) })}</Notice>
+          )}
+          {routes.notes?.(route)}
+        </>
+      );
+    },
+  };
+  return (
+    <>
+      <SourceNotice state={state} names={[ROUTES]} />
+      <RecordTable
+        list={list}
+        rows={list.rows.filter(isDirect)}
+        columns={[
+          {
+            label: t('list.domain'),
+            value: list.labelOf,
+            render: (route) => <Recipients route={route} list={list} />,
+          },
+          {
+            label: t('routes.field.tls'),
+            value: (route) => tlsOf(t, route),
+            render: (route) => <TlsBadge route={route} />,
+          },
+        ]}
+      />
+    </>
+  );
+}

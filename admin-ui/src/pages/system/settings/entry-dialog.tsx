@@ -1,0 +1,134 @@
+/** The expert view of one setting: its value as YAML. */
+import { Textarea } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { errorText } from '../../../api/error-text.ts';
+import { ActionButton } from '../../../components/buttons.tsx';
+import { SelectField } from '../../../components/fields.tsx';
+import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { Notice } from '../../../components/notice.tsx';
+import { BodyText } from '../../../components/text.tsx';
+import { timeZonesWith } from '../../../components/time-zone.ts';
+import { useAction } from '../../../components/use-action.ts';
+import { type Form, useForm } from '../../../components/use-form.ts';
+import { useComparison } from './cluster-settings.tsx';
+import { settingDescription, settingLabel } from './setting-texts.ts';
+import { dimensionOf, withUnits } from './setting-value.ts';
+import { SettingsDifference, type SettingsEntry, useFollowChange, useScopeName } from './settings-change.tsx';
+
+const ADMIN_URL_SETTINGS = ['web.address', 'web.port', 'web.tls'];
+
+interface EntryDialogProps {
+  readonly entry: SettingsEntry;
+  readonly hasScopes: boolean;
+  onClose(): void;
+}
+
+/** What the operator edits in a scope: its own value, or else the one that it would replace. */
+function valueIn({ name, source, value, shared }: SettingsEntry, scope: string): string {
+  const sharedIn = (wanted: string): string | undefined =>
+    shared.find((item) => item.scope === wanted)?.value;
+  return withUnits(name, scope === source ? value : (sharedIn(scope) ?? sharedIn('cluster') ?? value));
+}
+
+/** Changes one setting, after previewing the difference and asking for a reason. */
+export function EntryDialog({ entry, hasScopes, onClose }: EntryDialogProps) {
+  const { t } = useTranslation();
+  const follow = useFollowChange();
+  const scopeName = useScopeName();
+  const gateways = useComparison(hasScopes).data?.gateways ?? [];
+  const scopes = new Set([
+    'cluster',
+    ...gateways.filter(({ site }) => site !== '').map(({ site }) => `site:${site}`),
+    ...gateways.map(({ name }) => `gateway:${name}`),
+    ...entry.shared.map(({ scope }) => scope),
+    'file',
+  ]);
+  const form: Form<{ text: string; scope: string }> = useForm(
+    { text: valueIn(entry, entry.defaultScope), scope: entry.defaultScope },
+    () => preview.reset(),
+  );
+  const { text, scope } = form.values;
+  const entries = [{ name: entry.name, value: text.trim() === '' ? null : text, scope }];
+  const chooseScope = (chosen: string): void => {
+    // Keep what the operator has already typed.
+    if (text === valueIn(entry, scope)) form.field('text').onChange(valueIn(entry, chosen));
+    form.field('scope').onChange(chosen);
+  };
+  const preview = useAction(() => api.settings.preview.mutate({ entries }));
+  const problem = preview.isError && errorText(preview.error, t);
+  const dimension = dimensionOf(entry.name);
+  const difference = preview.data?.difference;
+
+  async function change(reason: string): Promise<void> {
+    const request = { entries, version: preview.data?.version, reason };
+    const isNetwork = entry.keeper === 'network';
+    const outcome = await (isNetwork
+      ? api.settings.changeNetwork.mutate(request)
+      : api.settings.changeSystem.mutate(request));
+    onClose();
+    await follow(outcome);
+  }
+
+  return (
+    <ReasonDialog
+      size="lg"
+      needsReason={false}
+      title={settingLabel(t, entry.name)}
+      explanation={`${settingDescription(t, entry.name)} (${entry.name})`}
+      action={t('settings.apply')}
+      blocked={!difference?.length}
+      onClose={onClose}
+      onConfirm={change}
+    >
+      {hasScopes && (
+        <SelectField
+          label={t('settings.appliesTo')}
+          data={[...scopes].map((value) => ({ value, label: scopeName(value) }))}
+          value={scope}
+          onChange={chooseScope}
+        />
+      )}
+      {entry.name === 'timeZone' ? (
+        <SelectField
+          label={t('settings.value')}
+          data={[{ value: '', label: t('settings.scope.default') }, ...timeZonesWith(text)]}
+          {...form.field('text')}
+          error={problem}
+        />
+      ) : (
+        <Textarea
+          label={t('settings.value')}
+          description={[
+            t(hasScopes ? 'settings.scopedValueHelp' : 'settings.valueHelp'),
+            dimension && t(`settings.unitHelp.${dimension}`),
+          ]
+            .filter(Boolean)
+            .join(' ')}
+          {...form.field('text')}
+          error={problem}
+          styles={{ input: { fontFamily: 'var(--mantine-font-family-monospace)' } }}
+          spellCheck={false}
+          autosize
+          maxRows={16}
+          data-autofocus
+        />
+      )}
+      <ActionButton action={{ ...preview, error: null }}>{t('settings.preview')}</ActionButton>
+      {difference?.length === 0 && <Notice tone="calm">{t('settings.same')}</Notice>}
+      {difference && <SettingsDifference entries={difference} />}
+      {preview.data?.overridden.map(({ gateway, by }) => (
+        <Notice key={gateway} tone="warn">
+          {t(by === 'file' ? 'settings.overriddenByFile' : 'settings.overridden', {
+            gateway,
+            scope: scopeName(by),
+          })}
+        </Notice>
+      ))}
+      {ADMIN_URL_SETTINGS.includes(entry.name) && <Notice tone="warn">{t('settings.movesPage')}</Notice>}
+      <BodyText>
+        {t('settings.restarts')} {scope !== 'file' && t('settings.oneAtATime')}
+      </BodyText>
+    </ReasonDialog>
+  );
+}

@@ -1,0 +1,54 @@
+/** Formats the value of a setting with its unit, which is the suffix of its name. */
+import type { TFunction } from 'i18next';
+import { formatBytes, formatDuration } from '../../../components/format.tsx';
+
+const UNITS = {
+  size: [
+    ['GB', 1024 ** 3],
+    ['MB', 1024 ** 2],
+    ['KB', 1024],
+    ['B', 1],
+  ],
+  duration: [
+    ['d', 86_400_000],
+    ['h', 3_600_000],
+    ['m', 60_000],
+    ['s', 1000],
+    ['ms', 1],
+  ],
+} as const;
+
+export const dimensionOf = (name: string): keyof typeof UNITS | null =>
+  /Bytes(?:Max|Min)?$/.test(name) ? 'size' : name.endsWith('Ms') ? 'duration' : null;
+
+/** Rewrites the bare numbers in a setting's YAML, such as 104857600 to 100MB. */
+export function withUnits(name: string, yaml: string): string {
+  const dimension = dimensionOf(name);
+  if (dimension === null) return yaml;
+  return yaml.replace(/(?<=^|^- )[1-9]\d*$/gm, (digits) => {
+    const [unit, size] = UNITS[dimension].find(([, one]) => Number(digits) % one === 0) ?? ['', 1];
+    return `${Number(digits) / size}${unit}`;
+  });
+}
+
+function formatAmount(name: string, amount: number): string {
+  if (dimensionOf(name) === 'size') return formatBytes(amount);
+  if (name.endsWith('Mb')) return formatBytes(amount * 1024 ** 2);
+  if (amount > 0 && dimensionOf(name) === 'duration') return formatDuration(amount * 1000);
+  return amount > 0 && name.endsWith('Days') ? formatDuration(amount * 86_400e6) : String(amount);
+}
+
+/** One line for a table. A list of records is only counted. */
+export function formatSetting(t: TFunction, name: string, value: unknown): string {
+  if (typeof value === 'number') return formatAmount(name, value);
+  if (typeof value === 'boolean') return t(value ? 'settings.on' : 'settings.off');
+  if (typeof value !== 'object' || value === null) return String(value ?? '');
+  if (!Array.isArray(value))
+    return (
+      Object.entries(value)
+        .map(([key, part]) => `${key}: ${formatSetting(t, key, part)}`)
+        .join(', ') || t('settings.on')
+    );
+  if (value.some((item) => typeof item === 'object')) return t('settings.rows', { count: value.length });
+  return value.map((item) => formatSetting(t, name, item)).join(', ');
+}

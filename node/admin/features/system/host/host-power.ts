@@ -1,0 +1,83 @@
+/** Reboots or shuts down an appliance through its privileged service, after draining the gateway. */
+import { setTimeout as wait } from 'node:timers/promises';
+import type { PowerAction } from '#domain/admin/system/machine-events.ts';
+import { votes } from '#domain/cluster/gateway-role.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { NetworkDaemon } from '#node/host/network/network-port.ts';
+import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
+import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { type RecordDeps, recordAction } from './action-record.ts';
+import type { MachineState } from './system-types.ts';
+
+const DRAIN_MS = 45_000; // Leaves time to respond to another gateway. What remains is safe on disk.
+const POLL_MS = 1500; // `receive` follows the run level within a second.
+
+type Membership = Pick<ClusterView, 'self'> & {
+  readonly members: readonly Pick<ClusterMember, 'node' | 'role' | 'alive'>[];
+};
+
+export interface PowerDeps extends RecordDeps {
+  /** Null if this is not an appliance. */
+  readonly daemon: Pick<NetworkDaemon, 'trials' | 'power'> | null;
+  /** Null if this gateway is not in a cluster, `unknown` if the cluster does not respond. */
+  membership(): Promise<Membership | 'unknown' | null>;
+}
+
+export function isNeededForMajority(view: Membership | 'unknown' | null): boolean {
+  if (view === null || view === 'unknown') return view === 'unknown';
+  const voters = view.members.filter(votes);
+  if (view.members.length < 2 || !voters.some(({ node }) => node === view.self)) return false;
+  return voters.filter(({ node, alive }) => alive && node !== view.self).length <= voters.length / 2;
+}
+
+export async function powerState(
+  deps: PowerDeps,
+): Promise<Pick<MachineState, 'power' | 'isNeededForMajority'>> {
+  if (deps.daemon === null) return {};
+  const [trials, view] = await Promise.all([deps.daemon.trials().catch(() => null), deps.membership()]);
+  return { power: trials ? 'available' : 'disabled', isNeededForMajority: isNeededForMajority(view) };
+}
+
+const refusal = (text: string): AdminRefusal => new AdminRefusal('not-allowed', text);
+
+/** Resolves once systemd has accepted the request. `inProgress` counts the messages that draining waits for. */
+export async function changePower(
+  deps: PowerDeps,
+  { action, force }: { action: PowerAction; force: boolean },
+  by: Actor,
+  inProgress: () => Promise<number>,
+): Promise<void> {
+  const { daemon, layout } = deps;
+  if (daemon === null)
+    throw refusal('Only the disk image and the Debian package can reboot or shut down their host.');
+  const trials = await daemon.trials().catch(() => null);
+  if (trials === null)
+    throw refusal(
+      'The privileged service is not running. On the host, run: systemctl enable --now sealgate-network',
+    );
+  if (trials.trial) throw refusal('A network change is waiting for confirmation. Keep it or undo it first.');
+  if (!force && isNeededForMajority(await deps.membership()))
+    throw refusal(
+      'Without this gateway the cluster may have no majority, and could not save changes or create keys. Bring the other members back first, or force the action.',
+    );
+  const before = readRunLevel(layout);
+  if (before?.untilMs !== undefined) throw refusal('A failover drill is running. Wait for it to finish.');
+  if (before?.power) throw refusal('This gateway is already about to reboot or shut down.');
+  const origin = { sinceMs: Date.now(), actor: by.actor, reason: by.reason };
+  // A level that an operator has set stays, also after the reboot.
+  const drains = (before?.level ?? 'running') === 'running';
+  if (drains) writeRunLevel(layout, { level: 'draining', power: action, ...origin });
+  const sinceMs = drains ? origin.sinceMs : before?.sinceMs;
+  const isCancelled = (): boolean => readRunLevel(layout)?.sinceMs !== sinceMs;
+  try {
+    await recordAction(deps, { type: 'HostPowerRequested', action }, by);
+    const endMs = performance.now() + (before?.level === 'stopped' ? 0 : DRAIN_MS);
+    do await wait(POLL_MS);
+    while (performance.now() < endMs && !isCancelled() && (await inProgress().catch(() => 0)) > 0);
+    if (isCancelled()) throw new Error('an operator changed the run level');
+    await daemon.power({ action });
+  } catch (error) {
+    if (drains && !isCancelled()) writeRunLevel(layout, { level: 'running', ...origin });
+    throw refusal(`The ${action} was cancelled: ${(error as Error).message}`);
+  }
+}

@@ -1,0 +1,236 @@
+/**
+ * The mail flow forms and a reboot, in Chromium against a real gateway. The privileged service runs with a folder of the
+ * test as its root, where `systemctl` is a script that only records its arguments.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, afterEach, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import type { Locator, Page } from 'playwright-core';
+import { parse } from 'yaml';
+import { type ClusterPageOf, clusterPageOf } from '../../cluster/cluster-page.ts';
+import { accessible, fitsWidth } from '../../support/e2e/look.ts';
+import { freePort } from '../../support/free-port.ts';
+import { type Gateway, runGateway } from '../../support/gateway/run-gateway.ts';
+import { submit } from '../../support/gateway/submit.ts';
+import { until } from '../../support/gateway/until.ts';
+import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
+import { PROGRAM } from '../../support/program.ts';
+
+const SCREENSHOTS = process.env.SEALGATE_TEST_SCREENSHOTS;
+const WAIT_MS = 45_000;
+const ARCHIVE = {
+  domain: 'archive.example',
+  host: '127.0.0.1',
+  port: 9,
+  lifetimeMs: '2d',
+  retryAfterMs: ['10m'],
+};
+
+describe('the mail flow forms', () => {
+  const root = mkdtempSync(join(tmpdir(), 'sealgate-root-'));
+  const calls = join(root, 'calls');
+  let service: ChildProcess;
+  let gateway: Gateway;
+  let browser: ClusterPageOf;
+  let page: Page;
+  let dialog: Locator;
+  let relay: NextHop;
+
+  before(async () => {
+    mkdirSync(join(root, 'bin'));
+    writeFileSync(join(root, 'bin/systemctl'), `#!/bin/sh\necho "$@" >>'${calls}'\n`, { mode: 0o755 });
+    const socket = join(root, 'network.sock');
+    service = spawn(process.execPath, [PROGRAM, 'network', 'serve', '--root', root, '--socket', socket], {
+      stdio: 'ignore',
+    });
+    process.env.SEALGATE_NETWORK_SOCKET = socket;
+    relay = await nextHop({
+      ehlo: ['AUTH PLAIN', '8BITMIME'],
+      on: (line) => (line.startsWith('AUTH') ? '235 2.7.0 Ok\r\n' : undefined),
+    });
+    gateway = await runGateway({ send: { routes: [ARCHIVE] } });
+    await gateway.admin.change('people.addDomain', { domain: 'example.org', reason: 'test' });
+    browser = await clusterPageOf(gateway, 'administrator');
+    ({ page } = browser);
+    page.setDefaultTimeout(WAIT_MS);
+    dialog = page.getByRole('dialog');
+  });
+  afterEach(() => page.keyboard.press('Escape'));
+  after(async () => {
+    delete process.env.SEALGATE_NETWORK_SOCKET;
+    await browser?.dispose();
+    await gateway?.remove();
+    await relay?.close();
+    service?.kill();
+    rmSync(root, { recursive: true, force: true });
+  });
+
+  const press = (name: string) => page.getByRole('button', { name, exact: true }).click();
+  const open = (name: string) => page.getByRole('link', { name, exact: true }).click();
+  const field = (name: string) => dialog.getByRole('textbox', { name, exact: true });
+  const file = () => parse(readFileSync(gateway.settingsFile, 'utf8'));
+  const mailTo = (to: string, port = gateway.insidePort, body = 'Hello') =>
+    submit(port, {
+      from: 'ann@example.org',
+      to: [to],
+      mail: `From: ann@example.org\r\nTo: ${to}\r\nSubject: test\r\n\r\n${body}\r\n`,
+    });
+  async function save(): Promise<void> {
+    await field('Reason').fill('a test');
+    await dialog.getByRole('button', { name: 'Save', exact: true }).click();
+  }
+  /** Waits until the page shows the text again after the restart. */
+  async function saved(text: string): Promise<void> {
+    await save();
+    await dialog.waitFor({ state: 'detached' });
+    await page.getByRole('table').getByText(text).first().waitFor();
+  }
+  async function problemAt(input: Locator, text: string): Promise<void> {
+    await save();
+    await dialog.getByText(text).waitFor();
+    assert.equal(await input.getAttribute('aria-invalid'), 'true');
+  }
+  async function look(name: string): Promise<void> {
+    await accessible(page, name);
+    if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage: true });
+    await page.setViewportSize({ width: 360, height: 740 });
+    await fitsWidth(page, name);
+    if (SCREENSHOTS) await page.screenshot({ path: join(SCREENSHOTS, `${name}-phone.png`), fullPage: true });
+    await page.setViewportSize({ width: 1280, height: 900 });
+  }
+  const logins = () =>
+    relay.lines.flatMap((line) => /^AUTH PLAIN (.+)/.exec(line)?.[1] ?? []).map((text) => atob(text));
+
+  it('change the smart host in three clicks from the overview, and mail takes the new route', async () => {
+    await page.goto(gateway.webUrl);
+    await open('Mail flow');
+    await press('Edit smart host');
+    await field('Port').fill(String(relay.port));
+    await field('Username').fill('gateway');
+    await dialog.getByLabel('Password', { exact: true }).fill('first secret');
+    await saved(`127.0.0.1:${relay.port}`);
+    await look('routes');
+    await mailTo('eve@partner.example');
+    await until(() => relay.mails.length === 1, WAIT_MS, gateway.output);
+    assert.deepEqual(logins(), ['\0gateway\0first secret']);
+    assert.deepEqual(gateway.delivered, []);
+    assert.deepEqual(file().send.routes[0], ARCHIVE);
+  });
+
+  it('never reveal the password, and do not send it to another server', async () => {
+    const shown = JSON.stringify([
+      await gateway.admin.query('settings.state'),
+      await gateway.admin.query('audit.events', {}),
+      file(),
+    ]);
+    assert.match(shown, /RoutePasswordSet/);
+    assert.doesNotMatch(shown + gateway.output(), /first secret/);
+    await press('Edit smart host');
+    await field('Server').fill('relay example');
+    await problemAt(field('Server'), 'is not a host name or an IP address');
+    await field('Server').fill('localhost');
+    await problemAt(dialog.getByLabel('Password', { exact: true }), 'Enter the password again');
+    await look('smart-host');
+    await press('Cancel');
+  });
+
+  it('put a partner’s TLS requirement ahead of the smart host, which keeps its password', async () => {
+    await open('Outbound TLS');
+    await press('Add partner domain');
+    await field('Recipient domain').fill('clinic.example');
+    await dialog.getByText(`and not through 127.0.0.1:${relay.port}`).waitFor();
+    await saved('clinic.example');
+    assert.deepEqual(file().send.routes.slice(0, 2), [
+      ARCHIVE,
+      { host: 'mx:*', tls: 'verified', domain: 'clinic.example' },
+    ]);
+    await mailTo('bob@partner.example');
+    await until(() => relay.mails.length === 2, WAIT_MS, gateway.output);
+    assert.equal(logins().at(-1), '\0gateway\0first secret');
+  });
+
+  it('keep the keys of a route that they do not show, and show the gateway’s objection at the field', async () => {
+    await open('Smart host and routes');
+    await press('Edit: archive.example');
+    await field('Server').fill('127.0.0.1:10');
+    await problemAt(field('Server'), 'has a different port');
+    await field('Server').fill('localhost');
+    await saved('localhost:9');
+    assert.deepEqual(file().send.routes[0], { ...ARCHIVE, host: 'localhost' });
+  });
+
+  it('add a listener that accepts mail, but no open relay', async () => {
+    const port = await freePort();
+    await open('Listeners');
+    await press('Add listener');
+    await field('Name').fill('second');
+    await dialog.getByLabel('Zone').selectOption('inside');
+    await field('Port').fill(String(port));
+    await problemAt(field('Allowed clients'), 'anyone could send mail in your name');
+    await field('Listen address').fill('127.0.0.1');
+    await field('Allowed clients').fill('127.0.0.1');
+    await saved('second');
+    await look('listeners');
+    assert.match(await mailTo('eve@partner.example', port), /^250/);
+  });
+
+  it('set limits in their units, within bounds', async () => {
+    await open('Limits');
+    await press('Edit: Delivery');
+    await field('Queue lifetime (hours)').fill('0.1');
+    await problemAt(field('Queue lifetime (hours)'), 'The minimum is 1.');
+    await field('Queue lifetime (hours)').fill('48');
+    await saved('2 days');
+    assert.deepEqual(Object.keys(file().send), ['routes', 'lifetimeMs']);
+    assert.equal(file().send.lifetimeMs, 172_800_000);
+    await look('limits');
+  });
+
+  it('find settings by their usual names, and show them with units', async () => {
+    await page.goto(`${gateway.webUrl}/system/settings`);
+    await page.getByRole('table').waitFor();
+    await look('settings');
+    for (const [search, found] of [
+      ['relay', 'Smart host and routes'],
+      ['smarthost', 'Smart host and routes'],
+      ['message size', '100 MB'],
+    ] as const) {
+      await page.getByRole('main').getByRole('textbox', { name: 'Search' }).fill(search);
+      await page.getByRole('table').getByText(found, { exact: true }).waitFor();
+    }
+    await page.goto(`${gateway.webUrl}/system/settings?open=send.lifetimeMs`);
+    assert.equal(await field('Value').inputValue(), '2d');
+  });
+
+  it('replace the password from the command line', async () => {
+    const secret = join(root, 'password');
+    writeFileSync(secret, 'second secret\n');
+    const words = ['routes', 'set-password', '*', '--password-file', secret, '--reason', 'rotation'];
+    await promisify(execFile)(process.execPath, [PROGRAM, ...words, '--config', gateway.settingsFile]);
+    await gateway.admin.change('system.restart', { process: 'send', reason: 'closes its open connections' });
+    await mailTo('eve@partner.example');
+    await until(() => logins().at(-1) === '\0gateway\0second secret', WAIT_MS, gateway.output);
+  });
+
+  it('drain the gateway and ask systemd for a reboot', async () => {
+    await page.goto(`${gateway.webUrl}/system/machines`);
+    await press('Reboot');
+    await field('Reason').fill('new kernel');
+    await look('reboot');
+    assert.ok(!existsSync(calls));
+    await dialog.getByRole('button', { name: 'Reboot' }).click();
+    await page.getByText('test-gateway is rebooting.').waitFor();
+    assert.equal(
+      readFileSync(calls, 'utf8'),
+      'start --no-block --job-mode=replace-irreversibly reboot.target\n',
+    );
+    await assert.rejects(mailTo('eve@partner.example'), /421/);
+    await look('machines');
+  });
+});
