@@ -83,7 +83,7 @@ function readWholeDirectory(table: ParsedTable): ReadEntries | null {
 function namesOf(people: readonly ListEntry[]): KnownNames {
   const names = new Map<string, string[]>();
   for (const { name, also: aliases } of people)
-    for (const other of aliases) names.set(other, [...(names.get(other) ?? []), name]);
+    for (const other of new Set(aliases.map(entryKey))) names.set(other, [...(names.get(other) ?? []), name]);
   return { peopleNamed: (key) => names.get(entryKey(key)) ?? [], isGroup: () => false };
 }
 

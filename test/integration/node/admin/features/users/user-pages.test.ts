@@ -9,8 +9,8 @@ import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
 import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
-import {
-  EXTERNAL_SOURCES,
+import { readList } from '#node/admin/features/users/directory/read-list.ts';
+import { EXTERNAL_SOURCES,
   externalUsersService,
 } from '#node/admin/features/users/users/external-users-service.ts';
 import { type UserSearch, usersService } from '#node/admin/features/users/users/users-service.ts';
@@ -119,6 +119,16 @@ it("shows a name from a list's name column, or from its first and last name", as
   );
   const lowerCase = { ...file, bytes: Buffer.from(csv.toLowerCase()) };
   assert.equal((await directoryService(parts as never).preview(lowerCase)).changed.count, 0);
+});
+
+it('finds a group member by display name within a full export', () => {
+  const ldif = [
+    'dn: uid=a,dc=example\nobjectClass: person\ncn: Anna Muster\ndisplayName: ANNA MUSTER\nmail: a@example.org\n',
+    'dn: cn=Board,dc=example\nobjectClass: groupOfNames\ncn: Board\nmember: anna muster\n',
+  ].join('\n');
+  const file = { bytes: Buffer.from(ldif), encoding: null, columns: [] };
+  const { entries } = readList(file, { peopleNamed: () => [], isGroup: () => false });
+  assert.deepEqual(entries.map(({ groups }) => groups), [['Board']]);
 });
 
 it('has the history of a domain', async () => {
