@@ -16,6 +16,7 @@ import { Hint } from '../../../components/text.tsx';
 import { HistoryTable } from '../../audit-log/history-table.tsx';
 import { shortName } from '../../certificates/certificate-text.ts';
 import { CertificateState, stateOf } from '../../certificates/list/certificate-state.tsx';
+import { RecentMessages } from '../../messages/recent-messages.tsx';
 
 const CHECKING_POLL_MS = 2_000;
 
@@ -86,5 +87,14 @@ export function KeysSection({ owner, title, none, aside }: KeysProps) {
 export function ActivitySections({ of, id }: { of: 'person' | 'domain'; id: string }) {
   const can = useCan();
   const { t } = useTranslation();
-  return can('audit.history') && <HistoryTable subject={{ of, id }} title={t('person.history')} />;
+  return (
+    <>
+      {can('mails.list') && (
+        <Surface title={t('person.messages')} flush>
+          <RecentMessages search={of === 'domain' ? `@${id}` : id} />
+        </Surface>
+      )}
+      {can('audit.history') && <HistoryTable subject={{ of, id }} title={t('person.history')} />}
+    </>
+  );
 }
