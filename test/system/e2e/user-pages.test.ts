@@ -5,11 +5,14 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
+import { ROLES } from '#domain/admin/operators/role.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
+import { forbiddenCalls, navigate, watchCalls } from './routes.ts';
 
 let stage: PageStage;
 before(async () => {
   stage = await pageStage();
+  await watchCalls(stage.page);
   await stage.signIn();
 });
 after(() => stage?.dispose());
@@ -92,4 +95,19 @@ it('names the users that a bulk removal could not remove', async () => {
   await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
   await page.getByText('Could not remove 1/2: gone@example.org').waitFor();
   assert.equal(people.get('anna@example.org')?.enrolled, false);
+});
+
+it('shows each role only the sections that it may read', async () => {
+  const { page, web } = stage;
+  const paths = ['/domains/example.org', '/domains/partner.example', '/external-users/petra@partner.example'];
+  for (const role of ROLES.slice(1)) {
+    web.state.operators.set('admin', { ...web.state.operators.get('admin')!, roles: [role] });
+    await open('/password');
+    await page.locator('main h1').waitFor();
+    for (const path of [...paths, '/people/anna@example.org']) await navigate(page, path);
+    assert.deepEqual(await forbiddenCalls(page), [], role);
+    await page.getByRole('heading', { name: 'anna@example.org' }).waitFor();
+    const seesKeys = role === 'ca-operator' || role === 'auditor';
+    assert.equal(await section('Keys and certificates').count(), Number(seesKeys), role);
+  }
 });

@@ -60,6 +60,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
   };
   return (
     <FormDialog
+      form={form}
       title={t(server ? 'cloud.change' : 'cloud.add')}
       action={t(server ? 'cloud.save' : 'cloud.next')}
       onClose={onClose}
@@ -83,7 +84,6 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
             description={t('cloud.nameHelp')}
             required
             maxLength={40}
-            pattern="[a-z0-9][a-z0-9\-]*"
             {...form.parsed('name', (text) => text.toLowerCase())}
           />
         </>

@@ -32,11 +32,12 @@ const planQuery = (leaveTryOut: boolean) =>
 
 /** One sentence for each setting that changes. The values are those of the answers. */
 function settingsSentences(plan: Plan, answers: Answers, t: TFunction): string[] {
-  const { hostname, listen, mailServer, nextHop, authority } = answers;
+  const { hostname, timeZone, listen, mailServer, nextHop, authority } = answers;
   const changes = (name: string): boolean => plan.settings.some((entry) => entry.name === name);
   const server = mailServer && 'host' in mailServer ? mailServer : null;
   return [
     changes('hostname') && hostname && t('setup.plan.hostname', { hostname }),
+    changes('timeZone') && timeZone && t('setup.plan.timeZone', { timeZone }),
     changes('receive.listeners') && listen && t('setup.plan.listen', listen),
     changes('receive.listeners') && server && t('setup.plan.peers', { peers: server.peers.join(', ') }),
     changes('send.routes') && server && t('setup.plan.inbound', { host: server.host, port: server.port }),

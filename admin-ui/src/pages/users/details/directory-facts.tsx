@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { UserSource, UserView } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
 import { Time } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
@@ -79,7 +80,7 @@ const TONES = { always: 'good', never: 'none', perhaps: 'warn' } as const;
 
 function Rules({ rules }: Pick<UserView, 'rules'>) {
   const { t } = useTranslation();
-  const { data: kinds } = useQuery(conditionKindsQuery);
+  const { data: kinds } = useQuery({ ...conditionKindsQuery, enabled: useCan()('policy.conditions') });
   if (!kinds) return null;
   if (rules.length === 0) return null;
   return (

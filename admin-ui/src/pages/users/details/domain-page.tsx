@@ -58,7 +58,7 @@ function DomainDetails({ domain, isOurs }: LocatedName) {
       {can('certificates.of') && (isOurs || can('certificates.conflicts')) && (
         <KeysSection
           owner={domain}
-          title={t('domainKeys.title')}
+          title={t('domains.domainKeys')}
           none={t(isOurs ? 'domains.noKeys' : 'domains.noPartnerKeys')}
           aside={
             isOurs &&

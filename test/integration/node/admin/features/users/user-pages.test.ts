@@ -10,7 +10,8 @@ import { certificatesService } from '#node/admin/features/pki/certificates/certi
 import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { readList } from '#node/admin/features/users/directory/read-list.ts';
-import { EXTERNAL_SOURCES,
+import {
+  EXTERNAL_SOURCES,
   externalUsersService,
 } from '#node/admin/features/users/users/external-users-service.ts';
 import { type UserSearch, usersService } from '#node/admin/features/users/users/users-service.ts';
@@ -128,7 +129,10 @@ it('finds a group member by display name within a full export', () => {
   ].join('\n');
   const file = { bytes: Buffer.from(ldif), encoding: null, columns: [] };
   const { entries } = readList(file, { peopleNamed: () => [], isGroup: () => false });
-  assert.deepEqual(entries.map(({ groups }) => groups), [['Board']]);
+  assert.deepEqual(
+    entries.map(({ groups }) => groups),
+    [['Board']],
+  );
 });
 
 it('has the history of a domain', async () => {
