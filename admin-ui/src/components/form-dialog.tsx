@@ -103,6 +103,7 @@ export const dialogTexts = (t: TFunction, topic: string, values: Record<string, 
 });
 
 export interface ReasonDialogProps extends Omit<FormDialogProps<unknown>, 'onSubmit' | 'renderResult'> {
+  /** False for routine actions (docs/operations/audit.md). */
   readonly needsReason?: boolean;
   /** Text that the user must type to confirm a change that is hard to undo. */
   readonly word?: string;
@@ -141,7 +142,7 @@ export function ReasonDialog({ needsReason = true, word, onConfirm, children, ..
       {children}
       <Textarea
         label={t('reason.label')}
-        description={`${t('reason.help')}${needsReason ? ` ${t('reason.short')}` : ''}`}
+        description={needsReason ? `${t('reason.help')} ${t('reason.short')}` : t('reason.optional')}
         {...form.parsed('reason', singleLine)}
         onKeyDown={submitOnEnter}
         required={needsReason}

@@ -16,6 +16,7 @@ interface PolicyFormProps<Policy extends object> {
   /** The current policy. Give the form a `key` that changes with it. */
   readonly policy: Policy;
   readonly readOnly: boolean;
+  readonly needsReason?: boolean;
   readonly action: string;
   readonly explanation: string;
   /** The toast to show after saving. */
@@ -38,6 +39,7 @@ export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>
         {!readOnly && (
           <Group>
             <ReasonButton
+              needsReason={props.needsReason ?? false}
               button={<Button disabled={!changed}>{action}</Button>}
               title={action}
               explanation={props.explanation}

@@ -46,6 +46,7 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
   const keySuffix = dialogDecision === 'revoke' && certificate.kind === 'partner' ? 'OfPartner' : '';
   return (
     <ReasonDialog
+      needsReason={decision !== 'renew'}
       opened={decision !== null}
       title={t(`decision.${dialogDecision}.title`)}
       explanation={t(`decision.${dialogDecision}.text${keySuffix}`, {

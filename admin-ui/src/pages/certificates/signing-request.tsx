@@ -21,6 +21,7 @@ export function SigningRequest({ address = '' }: { address?: string }) {
       <SecondaryButton onClick={() => setStep('ask')}>{t('requestFile.action')}</SecondaryButton>
       <SecondaryButton onClick={() => setStep('install')}>{t('requestFile.install')}</SecondaryButton>
       <ReasonDialog
+        needsReason={false}
         opened={step === 'ask'}
         title={t('requestFile.title')}
         explanation={t('requestFile.text')}

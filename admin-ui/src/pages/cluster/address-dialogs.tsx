@@ -39,6 +39,7 @@ function CheckedDialog({ texts, request, children, onClose, onChanged }: Checked
   const warnings = check.data?.key === key ? check.data.warnings : null;
   return (
     <ReasonDialog
+      needsReason={false}
       {...texts}
       blocked={warnings === null}
       onClose={onClose}
@@ -128,6 +129,7 @@ export function RemoveAddressDialog({ onClose, onChanged }: ChangeProps) {
   const follow = useFollowChange();
   return (
     <ReasonDialog
+      needsReason={false}
       {...dialogTexts(t, 'serviceAddress.remove')}
       onClose={onClose}
       onConfirm={(reason) => api.serviceAddress.remove.mutate({ reason }).then(follow).then(onChanged)}

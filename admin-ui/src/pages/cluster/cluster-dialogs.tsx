@@ -101,6 +101,7 @@ function DrainDialog({ member: { node, name }, onClose }: { member: ClusterMembe
   const { t } = useTranslation();
   return (
     <ReasonDialog
+      needsReason={false}
       title={t('cluster.drain.named', { name })}
       explanation={t('cluster.drain.text', { name })}
       action={t('cluster.drain.action')}

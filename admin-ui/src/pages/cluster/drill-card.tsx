@@ -99,6 +99,7 @@ function DrillDialog({ onClose }: { onClose(): void }) {
   const plan = useQuery({ queryKey: ['drill-plan'], queryFn: () => api.drill.plan.query({}), gcTime: 0 });
   return (
     <ReasonDialog
+      needsReason={false}
       {...dialogTexts(t, 'drill.start')}
       blocked={plan.data?.obstacles.length !== 0}
       onClose={onClose}

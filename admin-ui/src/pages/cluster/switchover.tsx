@@ -24,6 +24,7 @@ export function SwitchoverDialog({
   });
   return (
     <ReasonDialog
+      needsReason={false}
       title={t('cluster.switchover.title', { name })}
       explanation={t('cluster.switchover.text')}
       action={t('cluster.switchover.action')}

@@ -134,6 +134,7 @@ function UpgradeDialog({ onClose }: { onClose(): void }) {
     version !== '' && data?.version === version && data.turns.length > 0 && data.obstacles.length === 0;
   return (
     <ReasonDialog
+      needsReason={false}
       {...dialogTexts(t, 'upgrade.begin')}
       blocked={!isPossible}
       onClose={onClose}
@@ -185,6 +186,7 @@ function ResumeUpgradeDialog({ upgrade, onClose }: { upgrade: UpgradeRow; onClos
   const form = useForm({ withoutDrain: false });
   return (
     <ReasonDialog
+      needsReason={false}
       title={t('upgrade.goOn.action')}
       explanation={t('upgrade.goOn.text', { name: gateways[done] })}
       onClose={onClose}
@@ -200,6 +202,7 @@ function CancelUpgradeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
   return (
     <ReasonDialog
+      needsReason={false}
       title={t('upgrade.cancel.action')}
       explanation={t('upgrade.cancel.text')}
       onClose={onClose}

@@ -41,6 +41,7 @@ export function SeatsSummary() {
         </SubtleButton>
       )}
       <ReasonDialog
+        needsReason={false}
         opened={opened}
         title={t('seats.title')}
         explanation={t('seats.text')}

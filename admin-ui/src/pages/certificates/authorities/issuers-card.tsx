@@ -68,6 +68,7 @@ export function IssuersCard() {
       </Stack>
       {edited && <IssuerDialog row={edited === 'new' ? null : edited} onClose={() => setEdited(null)} />}
       <ReasonDialog
+        needsReason={false}
         opened={testAddress !== null}
         {...dialogTexts(t, 'issuers.try')}
         blocked={testAddress?.trim() === ''}

@@ -81,6 +81,7 @@ export function ProfilesCard() {
       </Stack>
       {edited && <ProfileDialog row={edited} onClose={() => setEdited(null)} />}
       <ReasonDialog
+        needsReason={false}
         opened={removed !== null}
         title={t('profiles.removeTitle')}
         explanation={t('profiles.removeText')}
@@ -115,6 +116,7 @@ function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {
   const hasOrganization = organization.name.trim() !== '';
   return (
     <ReasonDialog
+      needsReason={false}
       title={t('profiles.title')}
       explanation={t('profiles.later')}
       action={t('profiles.save')}

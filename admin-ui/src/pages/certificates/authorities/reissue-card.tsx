@@ -58,6 +58,7 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
       )}
       {starting && <ReissueDialog authorities={authorities} onClose={() => setStarting(false)} />}
       <ReasonDialog
+        needsReason={false}
         opened={step !== null}
         title={t(`reissue.${step ?? 'pause'}`)}
         explanation={t(`reissue.explain.${step ?? 'pause'}`)}

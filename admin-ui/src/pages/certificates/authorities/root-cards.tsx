@@ -162,6 +162,7 @@ export function CompanyRootCard() {
         )}
       </Group>
       <ReasonDialog
+        needsReason={false}
         opened={step === 'ask'}
         title={t('authorities.company.ask.action')}
         explanation={t('authorities.company.ask.text')}
@@ -194,6 +195,7 @@ export function CompanyRootCard() {
         />
       </ReasonDialog>
       <ReasonDialog
+        needsReason={false}
         opened={step === 'drop'}
         title={t('authorities.company.drop.action')}
         explanation={t('authorities.company.drop.text')}

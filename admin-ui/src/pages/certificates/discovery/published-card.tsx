@@ -71,6 +71,7 @@ function OwnDomain({ domain, publication, hasKeyServer }: OwnDomainProps) {
       <Findings action={check} />
       {step && (
         <ReasonDialog
+          needsReason={false}
           {...dialogTexts(t, `discovery.${step}`, { domain })}
           onConfirm={confirm}
           onClose={() => setStep(null)}

@@ -64,6 +64,7 @@ function ChooseProfileButton({ capabilities }: { capabilities: Capabilities }) {
   const { target, profile, signForm, headers } = form.values;
   return (
     <ReasonButton
+      needsReason={false}
       button={<SecondaryButton>{t('abilities.choose')}</SecondaryButton>}
       title={t('abilities.choose')}
       explanation={t(`profile.${profile}.text`, '')}

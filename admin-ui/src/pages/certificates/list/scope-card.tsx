@@ -84,6 +84,7 @@ function ScopeDialog({ certificate: { id, kind }, edit, onClose }: ScopeDialogPr
   const explanationKey = kind === 'own' && edit.kind !== 'tags' ? (`${edit.kind}Own` as const) : edit.kind;
   return (
     <ReasonDialog
+      needsReason={edit.kind !== 'tags'}
       title={t(`reach.${edit.kind === 'tags' ? 'change' : edit.kind}`)}
       explanation={t(`reach.explained.${explanationKey}`)}
       action={t('reach.save')}

@@ -121,9 +121,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
       {server && (
         <TextInput
           label={t('reason.label')}
-          description={t('reason.help')}
-          required
-          minLength={3}
+          description={t('reason.optional')}
           maxLength={500}
           {...form.field('reason')}
         />

@@ -164,6 +164,7 @@ function SecretsCard({ server }: { server: CloudServerRow }) {
       )}
       <ErrorNotice error={secrets.error} />
       <ReasonDialog
+        needsReason={false}
         opened={use !== null}
         title={actionLabel}
         explanation={t(hasOldSecret ? 'cloud.words.dropText' : `cloud.words.changeText.${settings.kind}`)}

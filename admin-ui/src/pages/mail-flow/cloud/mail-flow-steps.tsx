@@ -204,6 +204,7 @@ export function ReturnStep({ number, server }: StepProps) {
       {!isOn && blockedReason && <Notice tone="calm">{t(`cloud.return.${blockedReason}`)}</Notice>}
       {can('cloud.switchReturn') && (
         <ReasonButton
+          needsReason={false}
           button={
             <Button variant={isOn ? 'default' : 'filled'} disabled={!isOn && blockedReason !== null}>
               {title}

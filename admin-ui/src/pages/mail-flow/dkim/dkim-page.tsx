@@ -44,6 +44,7 @@ export function DkimPage() {
         )}
       </QueryResult>
       <ReasonDialog
+        needsReason={step?.action === 'revoke'}
         opened={step !== null}
         title={t(`dkim.${action}.title`, { domain: step?.domain ?? '' })}
         explanation={t(`dkim.${action}.text`, { name: step?.name ?? '' })}
@@ -259,6 +260,7 @@ function MailChecksCard({ state }: { state: DkimState }) {
       {canEdit && (
         <Group>
           <ReasonButton
+            needsReason={false}
             button={
               <Button disabled={JSON.stringify(chosen) === JSON.stringify(state.checks)}>
                 {t('dkim.checks.save')}

@@ -57,6 +57,7 @@ function Policy({ policy }: Pick<SignInState, 'policy'>) {
     <Card title={t('signInSettings.policy')} gap="md">
       {!policy.confirmDangerous && <Notice tone="calm">{t('signInSettings.offer')}</Notice>}
       <PolicyForm
+        needsReason
         key={JSON.stringify(policy)}
         policy={policy}
         readOnly={!can('signIn.setPolicy')}

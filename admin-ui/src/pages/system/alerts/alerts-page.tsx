@@ -65,6 +65,7 @@ export function AlertsPage() {
         />
       )}
       <ReasonDialog
+        needsReason={false}
         opened={removing !== null}
         title={t('alarms.removeTitle')}
         explanation={t('alarms.removeText', { name: removing ?? '' })}

@@ -103,6 +103,7 @@ export function ChannelDialog({ channel, existingChannels, onClose }: ChannelDia
   };
   return (
     <ReasonDialog
+      needsReason={false}
       title={t(channel ? 'alarms.editTitle' : 'alarms.add')}
       explanation={t('alarms.dialogText')}
       action={t('alarms.save')}

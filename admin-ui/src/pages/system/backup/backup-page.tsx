@@ -40,6 +40,7 @@ export function BackupPage() {
   );
   const start = (
     <ReasonButton
+      needsReason={false}
       button={<Button disabled={Boolean(query.data?.running)}>{t('backup.now')}</Button>}
       title={t('backup.now')}
       explanation={t('backup.nowText')}

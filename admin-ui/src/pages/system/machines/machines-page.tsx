@@ -225,6 +225,7 @@ function MachineDialog({ action, ...props }: DialogProps & { readonly action: Ma
   const hasOwnText = action.process === 'web' || action.process === 'hsm';
   return (
     <ReasonDialog
+      needsReason={false}
       title={t('machines.restart.title', { gateway, process: action.process })}
       explanation={t(`machines.restart.${hasOwnText ? action.process : 'text'}`)}
       action={t('machines.restart.action')}

@@ -220,6 +220,7 @@ function NetworkDialog(props: DialogProps) {
   });
   return (
     <ReasonDialog
+      needsReason={false}
       title={link?.name ?? t('network.names')}
       explanation={t('network.tryText')}
       action={t('network.try')}

@@ -246,7 +246,12 @@ function ServerCertificateDialog(props: DialogProps) {
     return api.serverCertificates.remove.mutate({ server, shared: method === 'removeShared', reason });
   }
   return (
-    <ReasonDialog {...dialogProps} dangerous={method === 'removeShared'} onConfirm={confirm}>
+    <ReasonDialog
+      needsReason={false}
+      {...dialogProps}
+      dangerous={method === 'removeShared'}
+      onConfirm={confirm}
+    >
       {method === 'stop' && field}
     </ReasonDialog>
   );
@@ -270,7 +275,12 @@ function UploadDialog(props: DialogProps) {
     });
   };
   return (
-    <ReasonDialog {...useDialogProps(props, scope.shared)} blocked={chosen.length === 0} onConfirm={upload}>
+    <ReasonDialog
+      needsReason={false}
+      {...useDialogProps(props, scope.shared)}
+      blocked={chosen.length === 0}
+      onConfirm={upload}
+    >
       {scope.field}
       <FileInput
         data-autofocus
@@ -320,7 +330,7 @@ function AcmeDialog(props: DialogProps) {
       reason,
     });
   return (
-    <ReasonDialog {...useDialogProps(props)} blocked={!agrees} onConfirm={order}>
+    <ReasonDialog needsReason={false} {...useDialogProps(props)} blocked={!agrees} onConfirm={order}>
       {scope.field}
       <TextInput
         {...field('names')}

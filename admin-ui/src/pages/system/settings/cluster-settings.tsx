@@ -108,6 +108,7 @@ function ShareDialog({ onClose }: { onClose(): void }) {
 
   return (
     <ReasonDialog
+      needsReason={false}
       title={t('settings.share.action')}
       explanation={t('settings.share.text')}
       blocked={!plan.isSuccess}

@@ -58,6 +58,7 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
   if (step === undefined)
     return (
       <ReasonDialog
+        needsReason={false}
         title={title}
         explanation={t('directories.saveText')}
         action={t('directories.save')}

@@ -52,6 +52,7 @@ export function ImportListDialog({ read: directoryData, onClose }: ImportListDia
     api.directory.import.mutate({ ...options, base64: await content(), confirmed, reason });
   return (
     <ReasonDialog
+      needsReason={false}
       title={t('directory.import')}
       explanation={t(directoryData ? 'once.importText' : 'directory.importText')}
       action={t('directory.take')}

@@ -75,6 +75,7 @@ function WriteDialog({ request, preview, onClose }: PendingWrite & { onClose(): 
   };
   return (
     <ReasonDialog
+      needsReason={false}
       title={t('once.write')}
       explanation={t('directories.published.help')}
       onClose={onClose}

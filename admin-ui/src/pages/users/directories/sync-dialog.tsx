@@ -33,6 +33,7 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
   };
   return (
     <ReasonDialog
+      needsReason={false}
       title={t('directories.difference', { name })}
       explanation={t('directories.differenceText')}
       action={t('directories.take')}
