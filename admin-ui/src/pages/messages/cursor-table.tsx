@@ -143,7 +143,7 @@ export function CursorTable<Row extends TrackedMessage>(props: CursorTableProps<
         return (
           <>
             <GapNotices gaps={gaps} />
-            <div aria-busy={query.isPlaceholderData}>
+            <div className="sg-wide-table" aria-busy={query.isPlaceholderData}>
               <Table
                 {...table}
                 rows={sort(rows)}

@@ -69,7 +69,7 @@ export function QueueDomains({ list, empty, onOpen }: QueueDomainsProps) {
     </>
   );
   return (
-    <>
+    <div className="sg-wide-table">
       <DataTable
         bare
         name={t('queue.domains')}
@@ -81,7 +81,7 @@ export function QueueDomains({ list, empty, onOpen }: QueueDomainsProps) {
         {...(can('queue.applyToDomain') && { rowActions })}
       />
       {command && <CommandDialog command={command} onClose={() => setCommand(null)} />}
-    </>
+    </div>
   );
 }
 

@@ -70,13 +70,13 @@ export function KeyFigures({ summary }: { summary: UseQueryResult<Summary> }) {
       <KeyFigure
         name={t('figure.quarantined')}
         query={quarantine}
-        link={{ to: '/mails/held' }}
+        link={{ to: '/mails', search: { view: 'quarantine' } }}
         read={({ total, silent, rows }) => waiting(total, silent, rows[0]?.heldAtMs)}
       />
       <KeyFigure
         name={t('figure.queued')}
         query={queue}
-        link={{ to: '/mail-flow/queue' }}
+        link={{ to: '/mails', search: { view: 'queue' } }}
         read={({ total, fresh, silent, rows }) => waiting(total + fresh, silent, rows[0]?.queuedAtMs)}
       />
       <KeyFigure
