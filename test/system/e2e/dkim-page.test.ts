@@ -37,12 +37,12 @@ describe('the DKIM and ARC page', () => {
   it('generates the next keys, checks them in DNS, and activates them', async () => {
     await page.getByRole('button', { name: 'Generate new keys' }).click();
     await confirm('Generate keys');
-    await page.getByText('not active yet').waitFor();
+    await page.getByText('not active yet', { exact: true }).waitFor();
     await page.getByRole('button', { name: 'Check DNS' }).first().click();
     await page.getByText('not published yet').first().waitFor();
     await page.getByRole('button', { name: 'Activate keys' }).first().click();
     await confirm('Activate keys');
-    await page.getByText('not active yet').waitFor({ state: 'detached' });
+    await page.getByText('not active yet', { exact: true }).waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'Revoke' }).last().click();
     await confirm('Revoke');
     await page.getByText('revoked', { exact: true }).waitFor();
