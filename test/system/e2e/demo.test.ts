@@ -113,6 +113,16 @@ describe('the first minute', () => {
       .waitFor();
   });
 
+  it('counts these messages on the overview', async () => {
+    await page.getByRole('link', { name: 'Overview', exact: true }).click();
+    await page.reload();
+    await page.getByRole('link', { name: /^Outgoing encrypted 100% 2 of 2/ }).waitFor();
+    await page.getByRole('region', { name: 'Incoming mail' }).getByText('OpenPGP 1').waitFor();
+    await page.getByText('No backups are scheduled.').waitFor();
+    assert.equal(await page.getByText('Messages are missing').count(), 0);
+    await page.getByRole('link', { name: 'Demo mailbox', exact: true }).click();
+  });
+
   it('shows a message from any mail client, and bounces one that cannot be protected', async () => {
     const mail =
       'From: Carol <carol@example.org>\r\nTo: stranger@elsewhere.example\r\nSubject: Plans\r\n' +

@@ -67,6 +67,8 @@ it('charts encryption with a scale, keyboard access and a table, and incoming ma
 });
 
 it('shows the checklist until every item is done or dismissed, and restores an item', async () => {
+  await page.goto(`${stage.web.url}/system/setup?step=test`);
+  await page.getByRole('link', { name: 'Continue to the go-live checklist' }).click();
   const checklist = page.getByRole('region', { name: 'Go-live checklist' });
   await checklist.getByText('No valid TLS certificate for: portal, admin UI.').waitFor();
   assert.equal(

@@ -1,6 +1,6 @@
 /**
  * Combines a message's trace records into its entries in the reports. Pure. Records may arrive in any order and more
- * than once. Internal and relayed mail is not counted.
+ * than once. Internal mail is not counted.
  */
 import { hash } from 'node:crypto';
 import { explainOutcome, isDecryptRequest } from '#node/admin/features/mail/messages/explain-outcome.ts';
@@ -46,9 +46,12 @@ export function withRecord(
     return { ...message, zone: trace.record.zone, receivedWithTls: trace.record.tls !== null };
   if (trace.of === 'protect') {
     const zone = trace.record.zone ?? message.zone;
-    const decided = zone === 'inside' ? outgoing : zone === 'outside' ? incoming : null;
     const { atMs } = trace.record;
-    const added = decided?.(trace.record, { atMs, month: monthOf(atMs, timeZone) }, isOurs);
+    const time = { atMs, month: monthOf(atMs, timeZone) };
+    const added = {
+      ...outgoing(trace.record, time, isOurs),
+      ...(zone === 'outside' && incoming(trace.record, time, isOurs)),
+    };
     return { ...message, recipients: { ...added, ...message.recipients } };
   }
   if (trace.of !== 'send' || trace.record.event !== 'delivered') return message;
@@ -77,8 +80,10 @@ const passed = ({ recipients }: Decided) =>
 /** Counts the addresses that copies go to, since a rule may redirect a message or add a recipient. */
 function outgoing(decided: Decided, time: Time, isOurs: IsOurs): CountedMessage['recipients'] {
   const entries: Record<string, ReportEntry> = {};
-  const common = { ...time, direction: 'outgoing', internal: domainOf(decided.sender) } as const;
   for (const recipient of passed(decided)) {
+    // Incoming mail that a rule forwards belongs to the domain that it was addressed to.
+    const isForwarded = isOurs(recipient.recipient) && !isOurs(decided.sender ?? '');
+    const internal = domainOf(isForwarded ? recipient.recipient : decided.sender);
     const wasEncrypted = explainOutcome(recipient).kind === 'encrypted-before';
     for (const { deliverTo, protection } of recipient.copies) {
       const key = keyOf(deliverTo);
@@ -86,7 +91,7 @@ function outgoing(decided: Decided, time: Time, isOurs: IsOurs): CountedMessage[
       if (isOurs(deliverTo) || entries[key]?.method === 'tlsUnknown') continue;
       const applied = methodOf(protectionKindOf(protection));
       const method = applied === 'tlsUnknown' && wasEncrypted ? 'sender' : applied;
-      entries[key] = { ...common, external: domainOf(deliverTo), method };
+      entries[key] = { ...time, direction: 'outgoing', internal, external: domainOf(deliverTo), method };
     }
   }
   return entries;
@@ -94,7 +99,9 @@ function outgoing(decided: Decided, time: Time, isOurs: IsOurs): CountedMessage[
 
 function incoming(decided: Decided, time: Time, isOurs: IsOurs): CountedMessage['recipients'] {
   const { sender, verdict } = decided;
-  const method = methodOf(arrivalProtection(verdict, 'clear'));
+  // A message of which only a part was encrypted counts as unencrypted.
+  const layers = verdict.layers.filter((layer) => layer.kind === 'encrypted' && layer.whole !== false);
+  const method = methodOf(arrivalProtection({ ...verdict, layers }, 'clear'));
   const common = { ...time, direction: 'incoming', external: domainOf(sender), method } as const;
   return Object.fromEntries(
     passed(decided)

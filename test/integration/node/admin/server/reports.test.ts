@@ -183,6 +183,22 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
   assert.deepEqual(summary.unencrypted, [{ domain: 'b.example', count: 2 }]);
 });
 
+it('counts a partly encrypted message as unencrypted, and a forwarded one in both directions', async (t) => {
+  const { first, service } = await stage(t);
+  const verdict = { ...NO_PROTECTION, layers: [{ kind: 'encrypted', technology: 'smime', whole: false }] };
+  const copies = ['anna@example.org', 'anna@home.example'].map((deliverTo) => ({
+    queueId: 'q',
+    deliverTo,
+    protection: 'clear',
+  }));
+  const inward = { zone: 'outside', sender: 'x@a.example', verdict };
+  first.write('protect', decided('m1', [to('anna@example.org', '', { copies })], inward));
+  assert.deepEqual(brief(await service.monthly({ month: MONTH, by: 'internal' })), [
+    'incoming example.org tlsUnknown 1',
+    'outgoing example.org tlsUnknown 1',
+  ]);
+});
+
 it("begins a month at midnight in the gateway's time zone", async (t) => {
   const { first, report } = await stage(t);
   const at = (atMs: number) => decided(`m${atMs}`, [to(`x@${atMs}.example`, 'pdf')], { atMs });
