@@ -1,6 +1,7 @@
 /** The operator's own account: password, two-factor authentication and sessions. */
+
 import { Stack, Text, Title } from '@mantine/core';
-import { useMutation, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { invalidate } from '../api/query-client.ts';
@@ -8,8 +9,9 @@ import { PageHeader, Surface } from '../components/layout.tsx';
 import { ErrorNotice, Notice } from '../components/notice.tsx';
 import { QueryResult } from '../components/query-result.tsx';
 import { toast } from '../components/toast.tsx';
+import { useAction } from '../components/use-action.ts';
 import { PasswordForm } from './password-form.tsx';
-import { SessionList } from './session-list.tsx';
+import { endSessions, SessionList, type SessionRow } from './session-list.tsx';
 import { TwoFactorSettings } from './two-factor-settings.tsx';
 import { ACCOUNT_KEY, useSession } from './use-session.ts';
 
@@ -24,10 +26,10 @@ export function AccountPage() {
     toast(t(text));
     void invalidate(ACCOUNT_KEY);
   };
-  const end = useMutation({
-    mutationFn: ({ id }: { id: string }) => api.session.end.mutate({ id }),
-    onSuccess: ({ isEverywhere }) => done(isEverywhere ? 'sessions.ended' : 'sessions.endedHere'),
-  });
+  const end = useAction(
+    (rows: readonly SessionRow[]) => endSessions(rows, (id) => api.session.end.mutate({ id }), t),
+    { invalidates: [ACCOUNT_KEY] },
+  );
   const isLocalAccount = method !== 'provider' && method !== 'break-glass';
   return (
     <>

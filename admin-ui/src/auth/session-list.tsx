@@ -1,22 +1,53 @@
-/** A list of operator sessions, each with a button to end it. */
-import { Group, Text } from '@mantine/core';
+/** A table of operator sessions, which can be ended one by one or together. */
+
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { api } from '../api/client.ts';
-import { SubtleButton } from '../components/buttons.tsx';
+import { runForEach } from '../components/bulk-action.ts';
+import { DangerButton } from '../components/buttons.tsx';
 import { formatDateTime } from '../components/format.tsx';
-import { RowList } from '../components/lists.tsx';
-import { Caption, RowTitle, StatusBadge } from '../components/text.tsx';
+import { DataTable } from '../components/lists.tsx';
+import { Hint, StatusBadge } from '../components/text.tsx';
+import { toast } from '../components/toast.tsx';
 
-type Row = Awaited<ReturnType<typeof api.signIn.sessions.query>>[number] & { readonly isThis?: boolean };
+export type SessionRow = Awaited<ReturnType<typeof api.signIn.sessions.query>>[number] & {
+  readonly isThis?: boolean;
+};
 
-export function SessionList({ rows, onEnd }: { rows: readonly Row[]; onEnd: ((row: Row) => void) | null }) {
+/** Says so if a session could be ended only on this gateway. */
+export async function endSessions(
+  rows: readonly SessionRow[],
+  end: (id: string) => Promise<{ isEverywhere: boolean }>,
+  t: TFunction,
+): Promise<void> {
+  const results = await runForEach(
+    rows,
+    (row) => `${row.operator}, ${row.address}`,
+    ({ id }) => end(id),
+  );
+  if (results.some(({ isEverywhere }) => !isEverywhere)) toast(t('sessions.endedHere'), 'warn');
+  else if (rows.length === 1) toast(t('sessions.ended'));
+}
+
+export function SessionList({
+  rows,
+  onEnd,
+}: {
+  rows: readonly SessionRow[];
+  onEnd: ((rows: readonly SessionRow[]) => void) | null;
+}) {
   const { t } = useTranslation();
-  const methodOf = (row: Row): string => t(`sessions.method.${row.method}`);
+  const methodOf = (row: SessionRow): string => t(`sessions.method.${row.method}`);
   return (
-    <RowList
+    <DataTable
+      bare
       name={t('sessions.title')}
       rows={rows}
-      empty={<Text className="sg-row">{t('sessions.none')}</Text>}
+      empty={
+        <Hint px="md" pb="md">
+          {t('sessions.none')}
+        </Hint>
+      }
       columns={[
         { label: t('sessions.operator'), value: (row) => row.operator, filter: true },
         { label: t('sessions.by'), value: methodOf, filter: true },
@@ -24,23 +55,22 @@ export function SessionList({ rows, onEnd }: { rows: readonly Row[]; onEnd: ((ro
         { label: t('sessions.opened'), value: (row) => row.openedAtMs, isTime: true },
         { label: t('sessions.used'), value: (row) => row.usedAtMs, isTime: true },
       ]}
-      renderRow={(row) => (
-        <Group key={row.id} className="sg-row" justify="space-between" gap="sm">
-          <div className="sg-long">
-            <RowTitle>
-              {row.operator} · {row.address} · {methodOf(row)}
-            </RowTitle>
-            <Caption>
-              {t('sessions.opened')}: {formatDateTime(row.openedAtMs)} · {t('sessions.used')}:{' '}
-              {formatDateTime(row.usedAtMs)}
-            </Caption>
-          </div>
-          {row.isThis && <StatusBadge tone="good">{t('sessions.this')}</StatusBadge>}
-          {!row.isThis && onEnd && (
-            <SubtleButton onClick={() => onEnd(row)}>{t('sessions.end')}</SubtleButton>
-          )}
-        </Group>
-      )}
+      rowKey={(row) => row.id}
+      rowLabel={(row) => `${row.operator}, ${row.address}, ${formatDateTime(row.openedAtMs)}`}
+      rowActions={(row) =>
+        row.isThis ? (
+          <StatusBadge tone="good">{t('sessions.this')}</StatusBadge>
+        ) : (
+          onEnd && <DangerButton onClick={() => onEnd([row])}>{t('sessions.end')}</DangerButton>
+        )
+      }
+      isSelectable={(row) => !row.isThis}
+      bulkActions={
+        onEnd !== null &&
+        ((selected) => (
+          <DangerButton onClick={() => onEnd(selected)}>{t('sessions.endSelected')}</DangerButton>
+        ))
+      }
     />
   );
 }

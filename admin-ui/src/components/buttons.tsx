@@ -11,6 +11,9 @@ export const SecondaryButton = (props: Props) => <Button variant="default" {...p
 /** An action on one row of a list. */
 export const RowButton = (props: Props) => <Button variant="default" size="compact-sm" {...props} />;
 
+/** A destructive action on a row or a selection. */
+export const DangerButton = (props: Props) => <RowButton c="var(--mantine-color-error)" {...props} />;
+
 export const AddButton = (props: Props) => (
   <Button leftSection={<IconPlus size={16} aria-hidden />} {...props} />
 );

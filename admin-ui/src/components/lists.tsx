@@ -17,6 +17,7 @@ import { Caption, Hint } from './text.tsx';
 const PAGE_ROWS = 50;
 const SHORT_LIST_ROWS_MAX = 7; // As many as fit on a phone screen.
 const DEBOUNCE_MS = 250;
+const UNSETTLED_POLL_MS = 2_000;
 const DEFAULT_VIEW: ListView = { search: '', filters: {}, order: '' };
 
 interface FrameProps {
@@ -181,6 +182,9 @@ interface PagedTableProps<Row> extends Omit<TableProps<Row>, 'rows'>, FrameProps
     readonly rows: readonly Row[];
     readonly total: number;
   }>;
+  /** The page is refetched while this is true of one of its rows. */
+  isUnsettled?(row: Row): boolean;
+  onSearch?(search: string): void;
 }
 
 /** A long table that the server searches, sorts and paginates. Columns with an `order` can be sorted. */
@@ -190,6 +194,7 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
   const [order, setOrder] = useState('');
   const criteria = { search, ...(order !== '' && { order }) };
   const criteriaKey = JSON.stringify([props.queryKey, criteria]);
+  const [hasUnsettled, setHasUnsettled] = useState(false);
   const [paging, setPaging] = useState({ criteriaKey, page: 0 });
   const page = paging.criteriaKey === criteriaKey ? paging.page : 0;
   const setPage = (next: number): void => setPaging({ criteriaKey, page: next });
@@ -197,7 +202,10 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
     queryKey: [...props.queryKey, search, order, page],
     queryFn: () => props.fetchPage({ ...criteria, page, pageRows: PAGE_ROWS }),
     placeholderData: keepPreviousData,
+    ...(hasUnsettled && { refetchInterval: UNSETTLED_POLL_MS }),
   });
+  const isUnsettled = query.data?.rows.some((row) => props.isUnsettled?.(row)) ?? false;
+  if (isUnsettled !== hasUnsettled) setHasUnsettled(isUnsettled);
   if (paging.criteriaKey !== criteriaKey) setPage(0);
   // Go back a page if the last row of the last page was removed.
   else if (page > 0 && !query.isPlaceholderData && query.data?.rows.length === 0) setPage(page - 1);
@@ -208,7 +216,14 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
     <Surface title={props.title} aside={props.aside} flush>
       {hasBars && (
         <div className="sg-table-bar">
-          <TableSearch placeholder={props.placeholder} value={searchInput} onChange={setSearchInput} />
+          <TableSearch
+            placeholder={props.placeholder}
+            value={searchInput}
+            onChange={(value) => {
+              setSearchInput(value);
+              props.onSearch?.(value);
+            }}
+          />
           {props.toolbar}
         </div>
       )}

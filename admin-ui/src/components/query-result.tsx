@@ -1,8 +1,10 @@
 /** Renders a query's state: loading, an error, or its data. */
+
 import { Skeleton, Stack } from '@mantine/core';
 import type { UseQueryResult } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
+import { Surface } from './layout.tsx';
 import { ErrorNotice } from './notice.tsx';
 
 interface QueryResultProps<T> {
@@ -19,6 +21,16 @@ export function QueryResult<T>({ query, children }: QueryResultProps<T>) {
       <ErrorNotice error={query.error} />
       {children(query.data)}
     </>
+  );
+}
+
+/** Stands in for a card that is hidden while it has no data, so that a failed load is not mistaken for nothing to show. */
+export function LoadFailure({ title, error }: { title: string; error: unknown }) {
+  if (!error) return null;
+  return (
+    <Surface title={title}>
+      <ErrorNotice error={error} />
+    </Surface>
   );
 }
 

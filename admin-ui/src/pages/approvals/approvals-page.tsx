@@ -9,14 +9,16 @@ import { api, isApiError } from '../../api/client.ts';
 import { approvalPolicyQuery, approvalsQuery } from '../../api/queries.ts';
 import type { ApprovalPolicy, ApprovalRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { RowButton, SecondaryButton } from '../../components/buttons.tsx';
+import { DangerButton, SecondaryButton } from '../../components/buttons.tsx';
+import { badgeColumn } from '../../components/columns.tsx';
 import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDateTime } from '../../components/format.tsx';
 import { EmptyList, PageHeader, Surface } from '../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../components/links.tsx';
-import { ListCard } from '../../components/lists.tsx';
+import { DataTable } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
+import { SidePanel } from '../../components/side-panel.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge, type Tone } from '../../components/text.tsx';
 import { toast } from '../../components/toast.tsx';
 
@@ -29,19 +31,38 @@ export function ApprovalsPage() {
   const { t } = useTranslation();
   const [deciding, setDeciding] = useState<ApprovalDecision | null>(null);
   const query = useQuery({ ...approvalsQuery, refetchInterval: REFRESH_MS });
-  const list = (title: string, rows: readonly ApprovalRow[], cut: string | false = false) => (
-    <ListCard
-      {...{ title, rows, cut }}
+  const [openId, setOpenId] = useState<string>();
+  const open = query.data?.find(({ id }) => id === openId);
+  const list = (title: string, rows: readonly ApprovalRow[], truncationNote: string | false = false) => (
+    <DataTable<ApprovalRow>
+      {...{ title, rows, truncationNote }}
+      name={title}
       empty={<EmptyList icon={IconUsers} topic="approvals.none" />}
       columns={[
+        {
+          label: t('approvals.column.action'),
+          value: (row) => t(`guardedAct.${row.act}`, row.act),
+          filter: true,
+        },
         { label: t('list.time'), value: (row) => row.askedAtMs, isTime: true },
-        { label: t('list.what'), value: (row) => t(`guardedAct.${row.act}`, row.act), filter: true },
-        { label: t('list.details'), value: (row) => Object.values(row.about).join(' ') },
-        { label: t('list.who'), value: (row) => row.askedBy, filter: true },
-        { label: t('reason.label'), value: (row) => row.reason },
-        { label: t('list.state'), value: (row) => t(`approvals.state.${row.state}`), filter: true },
+        { label: t('approvals.column.requester'), value: (row) => nameOf(row.askedBy), filter: true },
+        { label: t('reason.label'), value: (row) => row.reason, fit: 'truncate' },
+        { label: t('list.details'), value: (row) => Object.values(row.about).join(' '), hidden: true },
+        {
+          label: t('approvals.column.decider'),
+          value: ({ decision }) => (decision ? nameOf(decision.by) : null),
+          hidden: rows.every(({ decision }) => !decision),
+        },
+        badgeColumn(
+          t('list.state'),
+          (row) => t(`approvals.state.${row.state}`),
+          (row) => TONES[row.state],
+        ),
       ]}
-      renderRow={(row) => <ApprovalItem key={row.id} row={row} onDecide={setDeciding} />}
+      rowKey={(row) => row.id}
+      onOpen={(row) => setOpenId(row.id)}
+      openKey={openId}
+      rowActions={(row) => <DecisionButtons row={row} onDecide={setDeciding} />}
     />
   );
 
@@ -53,6 +74,11 @@ export function ApprovalsPage() {
           const past = rows.filter((row) => !isOpen(row));
           return (
             <Stack gap="lg">
+              {rows.some((row) => row.state === 'approved' && row.isOwn) && (
+                <Notice tone="good" title={t('approvals.yourRequestApproved')}>
+                  {t('approvals.yourTurn')}
+                </Notice>
+              )}
               {list(t('approvals.open'), rows.filter(isOpen))}
               <ApprovalPolicyCard />
               {past.length > 0 &&
@@ -61,6 +87,15 @@ export function ApprovalsPage() {
           );
         }}
       </QueryResult>
+      {open && (
+        <SidePanel title={t(`guardedAct.${open.act}`, open.act)} onClose={() => setOpenId(undefined)}>
+          <StatusBadge tone={TONES[open.state]}>{t(`approvals.state.${open.state}`)}</StatusBadge>
+          <RequestDetails row={open} />
+          <Group gap="xs">
+            <DecisionButtons row={open} onDecide={setDeciding} />
+          </Group>
+        </SidePanel>
+      )}
       <DecideDialog deciding={deciding} onClose={() => setDeciding(null)} />
     </>
   );
@@ -80,7 +115,14 @@ function DecideDialog({ deciding, onClose }: { deciding: ApprovalDecision | null
       }
       success={t(`approvals.${decision}.done`)}
       invalidates={[['approvals']]}
-    />
+    >
+      {deciding && (
+        <>
+          <RowTitle>{t(`guardedAct.${deciding.row.act}`, deciding.row.act)}</RowTitle>
+          <RequestDetails row={deciding.row} />
+        </>
+      )}
+    </ReasonDialog>
   );
 }
 
@@ -106,63 +148,60 @@ const PAGES: Readonly<Record<string, '/rules' | '/mails/held'>> = {
 
 const nameOf = (actor: string): string => actor.replace('operator/', '');
 
-/** One approval request: the action, the requester and reason, the expiry, and the available decisions. */
-function ApprovalItem({ row, onDecide }: { row: ApprovalRow; onDecide(one: ApprovalDecision): void }) {
+/** What exactly is requested, by whom and why, and the decision. */
+function RequestDetails({ row }: { row: ApprovalRow }) {
+  const { t } = useTranslation();
+  const { decision, state } = row;
+  return (
+    <Stack gap={4}>
+      {Object.entries(row.about).map(([name, value]) => (
+        <LongText key={name}>
+          {t(`approvals.about.${name}`, name)}:{' '}
+          {value.split(', ').map((one, index) => (
+            <Fragment key={one}>
+              {index > 0 && ', '}
+              {/* Archived messages are in the requester's files, not on any page. */}
+              {row.act === 'decrypt-archive' ? one : <SubjectValue name={name} value={one} />}
+            </Fragment>
+          ))}
+        </LongText>
+      ))}
+      <LongText>
+        {t('approvals.askedBy', {
+          by: nameOf(row.askedBy),
+          at: formatDateTime(row.askedAtMs),
+        })}
+        : “{row.reason}”
+      </LongText>
+      {decision && (
+        <LongText>
+          {t(state === 'declined' ? 'approvals.declinedBy' : 'approvals.approvedBy', {
+            by: nameOf(decision.by),
+            at: formatDateTime(decision.atMs),
+          })}
+          : “{decision.reason}”
+        </LongText>
+      )}
+      {isOpen(row) && <Caption>{t('approvals.ends', { at: formatDateTime(row.untilMs) })}</Caption>}
+    </Stack>
+  );
+}
+
+function DecisionButtons({ row, onDecide }: { row: ApprovalRow; onDecide(one: ApprovalDecision): void }) {
   const { t } = useTranslation();
   const can = useCan();
-  const { decision, state } = row;
-  const canDecide = isOpen(row) && can('approvals.decide');
+  if (!isOpen(row) || !can('approvals.decide') || !(row.mayApprove || row.isOwn)) return null;
   return (
-    <div className="sg-row">
-      <Group justify="space-between" align="flex-start" gap="sm">
-        <RowTitle>{t(`guardedAct.${row.act}`, row.act)}</RowTitle>
-        <StatusBadge tone={TONES[state]}>{t(`approvals.state.${state}`)}</StatusBadge>
-      </Group>
-      <Stack gap={2} mt={4}>
-        {Object.entries(row.about).map(([name, value]) => (
-          <LongText key={name}>
-            {t(`approvals.about.${name}`, name)}:{' '}
-            {value.split(', ').map((one, index) => (
-              <Fragment key={one}>
-                {index > 0 && ', '}
-                {/* Archived messages are in the requester's files, not on any page. */}
-                {row.act === 'decrypt-archive' ? one : <SubjectValue name={name} value={one} />}
-              </Fragment>
-            ))}
-          </LongText>
-        ))}
-        <LongText>
-          {t('approvals.askedBy', {
-            by: nameOf(row.askedBy),
-            at: formatDateTime(row.askedAtMs),
-          })}
-          : “{row.reason}”
-        </LongText>
-        {decision && (
-          <LongText>
-            {t(state === 'declined' ? 'approvals.declinedBy' : 'approvals.approvedBy', {
-              by: nameOf(decision.by),
-              at: formatDateTime(decision.atMs),
-            })}
-            : “{decision.reason}”
-          </LongText>
-        )}
-        {isOpen(row) && <Caption>{t('approvals.ends', { at: formatDateTime(row.untilMs) })}</Caption>}
-      </Stack>
-      {state === 'approved' && row.isOwn && <BodyText mt="xs">{t('approvals.yourTurn')}</BodyText>}
-      {canDecide && (row.mayApprove || row.isOwn) && (
-        <Group gap="xs" mt="sm">
-          {state === 'waiting' && row.mayApprove && (
-            <Button size="compact-sm" onClick={() => onDecide({ row, decision: 'approve' })}>
-              {t('approvals.approve.action')}
-            </Button>
-          )}
-          <RowButton onClick={() => onDecide({ row, decision: 'decline' })}>
-            {t(row.isOwn ? 'approvals.takeBack' : 'approvals.decline.action')}
-          </RowButton>
-        </Group>
+    <>
+      {row.state === 'waiting' && row.mayApprove && (
+        <Button size="compact-sm" onClick={() => onDecide({ row, decision: 'approve' })}>
+          {t('approvals.approve.action')}
+        </Button>
       )}
-    </div>
+      <DangerButton onClick={() => onDecide({ row, decision: 'decline' })}>
+        {t(row.isOwn ? 'approvals.takeBack' : 'approvals.decline.action')}
+      </DangerButton>
+    </>
   );
 }
 

@@ -53,7 +53,7 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
         name: certificate.addresses[0] ?? certificate.name,
       })}
       action={t(`decision.${dialogDecision}.action`)}
-      dangerous={dialogDecision === 'revoke'}
+      dangerous={dialogDecision === 'revoke' || dialogDecision === 'distrusted'}
       onClose={onClose}
       onConfirm={perform}
       invalidates={[['certificates']]}

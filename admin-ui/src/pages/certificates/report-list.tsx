@@ -1,4 +1,5 @@
 /** The entries of an imported file, with the details to verify with the owner and the reason for any rejection. */
+
 import { Group, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -8,6 +9,7 @@ import { useCan } from '../../auth/use-session.ts';
 import { certificateLink, TextLink } from '../../components/links.tsx';
 import { Caption, ItemTitle, LongText, StatusBadge, type Tone } from '../../components/text.tsx';
 import { formatFingerprint, formatValidity } from './certificate-text.ts';
+import { noteText } from './note-text.ts';
 import { TrustButton } from './trust-button.tsx';
 import { privateCasQuery } from './trust-queries.ts';
 
@@ -48,7 +50,7 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
               {entry.what === 'authority' ? (
                 <AuthorityNote entry={entry} />
               ) : (
-                entry.note !== '' && <Caption long>{entry.note}</Caption>
+                entry.note !== '' && <Caption long>{noteText(entry.note, t)}</Caption>
               )}
             </div>
             <StatusBadge tone={OUTCOME_TONES[entry.outcome]}>
@@ -70,7 +72,7 @@ function AuthorityNote({ entry: { id, name, note } }: { entry: ImportReport['ent
   if (known?.state === 'trusted') return <Caption>{t('undecided.trusted.done')}</Caption>;
   return (
     <>
-      {note !== '' && <Caption long>{note}</Caption>}
+      {note !== '' && <Caption long>{noteText(note, t)}</Caption>}
       {known?.state === 'untrusted' && can('certificates.setTrust') && (
         <TrustButton id={known.id} name={name} trust="trusted" procedure={api.certificates.setTrust} />
       )}

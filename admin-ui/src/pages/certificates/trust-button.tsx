@@ -1,8 +1,12 @@
-/** Trusts or distrusts a CA, after showing its fingerprint and asking for a reason. */
+/** Trusts or distrusts a CA or a selection, after showing the fingerprints and asking for a reason. */
+
 import { Text } from '@mantine/core';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { RowButton } from '../../components/buttons.tsx';
-import { dialogTexts, ReasonButton } from '../../components/form-dialog.tsx';
+import { runForEach } from '../../components/bulk-action.ts';
+import { DangerButton, RowButton } from '../../components/buttons.tsx';
+import { dialogTexts, ReasonButton, ReasonDialog } from '../../components/form-dialog.tsx';
+import { LongText } from '../../components/text.tsx';
 import { formatFingerprint, shortName } from './certificate-text.ts';
 
 type Trust = 'trusted' | 'distrusted';
@@ -11,15 +15,19 @@ interface TrustButtonProps {
   readonly id: string;
   readonly name: string;
   readonly trust: Trust;
+  /** The CA has never been trusted, so distrusting it only dismisses the suggestion. */
+  readonly isPending?: boolean;
   readonly procedure: { mutate(input: { id: string; trust: Trust; reason: string }): Promise<unknown> };
 }
 
-export function TrustButton({ id, name, trust, procedure }: TrustButtonProps) {
+export function TrustButton({ id, name, trust, isPending, procedure }: TrustButtonProps) {
   const { t } = useTranslation();
-  const topic = trust === 'trusted' ? 'undecided.trusted' : 'trustedCas.distrust';
+  const topic = trust === 'trusted' || isPending ? `undecided.${trust}` : 'trustedCas.distrust';
+  const Button = trust === 'trusted' ? RowButton : DangerButton;
   return (
     <ReasonButton
-      button={<RowButton>{t(`${topic}.action`)}</RowButton>}
+      button={<Button>{t(`${topic}.action`)}</Button>}
+      dangerous={trust === 'distrusted'}
       {...dialogTexts(t, topic, { name: shortName(name) })}
       onConfirm={(reason) => procedure.mutate({ id, trust, reason })}
       success={t(`${topic}.done`)}
@@ -30,11 +38,56 @@ export function TrustButton({ id, name, trust, procedure }: TrustButtonProps) {
   );
 }
 
+interface BulkTrustProps extends Pick<TrustButtonProps, 'trust' | 'procedure'> {
+  /** The selected rows that the decision applies to. */
+  readonly items: readonly { readonly id: string; readonly name: string }[];
+  onDone(): void;
+}
+
+export function BulkTrustButton({ items, trust, procedure, onDone }: BulkTrustProps) {
+  const { t } = useTranslation();
+  // The decision covers the fingerprints that were shown, even if the list is refreshed meanwhile.
+  const [shown, setShown] = useState<typeof items | null>(null);
+  const Button = trust === 'trusted' ? RowButton : DangerButton;
+  return (
+    <>
+      <Button disabled={items.length === 0} onClick={() => setShown(items)}>
+        {t(`bulkTrust.${trust}.action`)}
+      </Button>
+      {shown && (
+        <ReasonDialog
+          {...dialogTexts(t, `bulkTrust.${trust}`)}
+          size="lg"
+          dangerous={trust === 'distrusted'}
+          onConfirm={(reason) =>
+            runForEach(
+              shown,
+              ({ name }) => name,
+              ({ id }) => procedure.mutate({ id, trust, reason }),
+            )
+          }
+          invalidates={[['certificates']]}
+          onClose={() => setShown(null)}
+          onDone={onDone}
+        >
+          {shown.map(({ id, name }) => (
+            <div key={id}>
+              <LongText>{name}</LongText>
+              <Fingerprint id={id} />
+            </div>
+          ))}
+        </ReasonDialog>
+      )}
+    </>
+  );
+}
+
 /** Shown in groups, so that it can be read out over the telephone. */
 export function Fingerprint({ id }: { id: string }) {
   return (
     <Text size="xs" className="sg-long">
-      SHA-256 <code>{formatFingerprint(id.replace('smime/', ''))}</code>
+      {id.startsWith('smime/') && 'SHA-256 '}
+      <code>{formatFingerprint(id.replace(/^\w+\//, ''))}</code>
     </Text>
   );
 }

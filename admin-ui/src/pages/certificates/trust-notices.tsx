@@ -1,27 +1,82 @@
-/** Links to the Trusted CAs page from pages where an operator looks for open decisions. */
+/** Notices that lead to open trust decisions from the pages where an operator looks for them. */
+
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
+import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { TextLink } from '../../components/links.tsx';
-import { Notice } from '../../components/notice.tsx';
-import { publicRootsQuery, undecidedQuery } from './trust-queries.ts';
+import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { discoveryQuery, publicRootsQuery, undecidedQuery } from './trust-queries.ts';
 
-function TrustNotice({ text }: { text: string }) {
-  const { t } = useTranslation();
+function LinkNotice({
+  text,
+  to,
+  label,
+}: {
+  text: string;
+  to: `/certificates/${'trusted' | 'conflicts' | 'discovery'}`;
+  label: string;
+}) {
   return (
     <Notice tone="calm">
       {text}{' '}
-      <TextLink size="sm" c="inherit" underline="always" to="/certificates/trusted">
-        {t('trustedCas.open')}
+      <TextLink size="sm" c="inherit" underline="always" to={to}>
+        {label}
       </TextLink>
     </Notice>
   );
 }
 
-export function PendingCasNotice() {
+/** How many keys and CAs seen in mail await a decision. */
+export function PendingNotice() {
   const { t } = useTranslation();
-  const { data = [] } = useQuery({ ...undecidedQuery, enabled: useCan()('authorities.undecided') });
-  return data.length > 0 && <TrustNotice text={t('trustedCas.waiting', { count: data.length })} />;
+  const can = useCan();
+  const enabled = can('certificates.conflicts');
+  const cas = useQuery({ ...undecidedQuery, enabled: enabled && can('authorities.undecided') });
+  const keys = useQuery({
+    queryKey: ['certificates', 'conflicts', 'count'],
+    queryFn: () => api.certificates.conflicts.query({ pageRows: 1 }),
+    enabled,
+  });
+  const count = (cas.data?.length ?? 0) + (keys.data?.total ?? 0);
+  return (
+    count > 0 && (
+      <LinkNotice
+        text={t('conflicts.waiting', { count })}
+        to="/certificates/conflicts"
+        label={t('conflicts.review')}
+      />
+    )
+  );
+}
+
+/** The decisions that are taken on other pages: new public roots, and partners' new signing keys. */
+export function OtherPendingNotices() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const store = useQuery({ ...publicRootsQuery, enabled: can('publicRoots.list') });
+  const discovery = useQuery({ ...discoveryQuery, enabled: can('discovery.state') });
+  const roots = store.data?.roots.filter(({ state }) => state === 'pending').length ?? 0;
+  const domains = discovery.data?.discovered.filter(({ pending }) => pending).length ?? 0;
+  return (
+    <>
+      <ErrorNotice error={store.error ?? discovery.error} />
+      {roots > 0 && (
+        <LinkNotice
+          text={t('conflicts.roots', { count: roots })}
+          to="/certificates/trusted"
+          label={t('trustedCas.open')}
+        />
+      )}
+      {domains > 0 && (
+        <LinkNotice
+          text={t('conflicts.domains', { count: domains })}
+          to="/certificates/discovery"
+          label={t('conflicts.reviewDomains')}
+        />
+      )}
+    </>
+  );
 }
 
 /** With `offerOnly`, it appears only on an upgraded gateway whose public roots have never been turned on. */
@@ -29,5 +84,11 @@ export function PublicRootsNotice({ offerOnly = false }: { offerOnly?: boolean }
   const { t } = useTranslation();
   const { data } = useQuery({ ...publicRootsQuery, enabled: useCan()('publicRoots.list') });
   if (!data || (offerOnly && data.isSetUp)) return null;
-  return <TrustNotice text={t(data.enabled ? 'publicRoots.on' : 'publicRoots.off')} />;
+  return (
+    <LinkNotice
+      text={t(data.enabled ? 'publicRoots.on' : 'publicRoots.off')}
+      to="/certificates/trusted"
+      label={t('trustedCas.open')}
+    />
+  );
 }

@@ -1,4 +1,4 @@
-/** The queries behind the Trusted CAs page, which other pages summarise. */
+/** The queries behind the pages with trust decisions, which other pages summarise. */
 import { api } from '../../api/client.ts';
 
 export const publicRootsQuery = {
@@ -9,6 +9,11 @@ export const publicRootsQuery = {
 export const privateCasQuery = {
   queryKey: ['certificates', 'private-cas'],
   queryFn: () => api.authorities.private.query(),
+};
+
+export const discoveryQuery = {
+  queryKey: ['discovery'],
+  queryFn: () => api.discovery.state.query(),
 };
 
 export const undecidedQuery = {

@@ -1,4 +1,5 @@
 /** The service address, and which gateway holds it. */
+
 import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
@@ -10,6 +11,7 @@ import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { LoadFailure } from '../../components/query-result.tsx';
 import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../components/text.tsx';
 import { RestartNotice, useSettings } from '../system/settings/settings-change.tsx';
 import {
@@ -28,13 +30,13 @@ export function AddressCard() {
   const can = useCan();
   const [dialog, setDialog] = useState<'set' | 'remove' | 'keepalived' | Row | null>(null);
   const [hasChanged, setHasChanged] = useState(false);
-  const { data, isError } = useQuery({
+  const { data, error, isError } = useQuery({
     queryKey: ['cluster', 'address'],
     queryFn: () => api.serviceAddress.status.query(),
     refetchInterval: REFRESH_MS,
     enabled: can('serviceAddress.status'),
   });
-  if (!data) return null;
+  if (!data) return <LoadFailure title={t('serviceAddress.title')} error={error} />;
   const { name, addresses, gateways } = data;
   const isSet = name !== null || addresses.length > 0;
   const mayChange = can('serviceAddress.set');

@@ -1,4 +1,5 @@
 /** Shows where the cluster key (the master key for stored secrets) is kept, and moves it into or out of HSM tokens. */
+
 import { Code, Group, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -10,6 +11,7 @@ import { CopyTextButton, SecondaryButton } from '../../components/buttons.tsx';
 import { dialogTexts, ReasonButton } from '../../components/form-dialog.tsx';
 import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
+import { LoadFailure } from '../../components/query-result.tsx';
 import { BodyText, Hint } from '../../components/text.tsx';
 
 const REFRESH_MS = 5_000;
@@ -17,12 +19,12 @@ const MOVING_POLL_MS = 1_000;
 
 export function ClusterKeyCard() {
   const { t } = useTranslation();
-  const { data } = useQuery({
+  const { data, error } = useQuery({
     queryKey: ['master-key'],
     queryFn: () => api.keyHome.status.query(), // legacy name
     refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
   });
-  if (!data) return null;
+  if (!data) return <LoadFailure title={t('clusterKey.title')} error={error} />;
   const { home: store, move, gateways, missing, surplus: staleTrust } = data;
   const hasTokens = store === 'token' || gateways.some(({ token }) => token !== null);
   return (

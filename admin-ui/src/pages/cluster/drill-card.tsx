@@ -1,4 +1,5 @@
 /** The failover drill: the latest report, and a button to start another. */
+
 import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
@@ -12,7 +13,7 @@ import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
 import { formatDateTime } from '../../components/format.tsx';
 import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
+import { LoadFailure, QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Hint, RowTitle } from '../../components/text.tsx';
 import { StepList } from './operation-progress.tsx';
 
@@ -28,13 +29,13 @@ export function DrillCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [isOpen, setOpen] = useState(false);
-  const { data } = useQuery({
+  const { data, error } = useQuery({
     queryKey: ['cluster', 'drill'],
     queryFn: () => api.drill.status.query(),
     refetchInterval: ({ state }) => (state.data?.state === 'running' ? ACTIVE_POLL_MS : REFRESH_MS),
     enabled: can('drill.status'),
   });
-  if (data === undefined) return null;
+  if (data === undefined) return <LoadFailure title={t('drill.title')} error={error} />;
   return (
     <Card title={t('drill.title')} gap="md">
       {data ? <Report report={data} /> : <Hint>{t('drill.never')}</Hint>}

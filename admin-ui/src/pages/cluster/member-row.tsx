@@ -1,68 +1,83 @@
 /**
- * One cluster member: its name, role, availability and log position. `engine` is its etcd. Its spool's epoch increases with each
+ * The columns of a cluster member: its name, role, availability and log position. `engine` is its etcd. Its spool's epoch increases with each
  * takeover or hand-back.
  */
-import { Flex, Group, Stack } from '@mantine/core';
+import { PresenceBadge, presenceOf } from './cluster-state.tsx';
+import { IconArrowsExchange, IconReplace, IconTransferOut, IconTrash } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { ClusterMember } from '../../api/types.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
+import type { ClusterMember, MemberSummary } from '../../api/types.ts';
 import { formatNumber } from '../../components/format.tsx';
-import { Caption, LongText, RowTitle } from '../../components/text.tsx';
-import { PresenceBadge } from './cluster-state.tsx';
+import type { Column } from '../../components/list-view.ts';
+import { RowMenu } from '../../components/row-menu.tsx';
+import { Caption, StatusBadge, type Tone } from '../../components/text.tsx';
 
-interface MemberItemProps {
-  readonly member: ClusterMember;
-  readonly members: readonly ClusterMember[];
-  /** Each is null if the action is unavailable for this member. */
-  readonly onDrain: (() => void) | null;
-  readonly onRemove: (() => void) | null;
-  readonly onReplace: (() => void) | null;
-  readonly onSwitchover: (() => void) | null;
+export function memberColumns(members: readonly ClusterMember[], t: TFunction): Column<ClusterMember>[] {
+  const twoLines = (first: string, second: string) => (
+    <>
+      {first}
+      <Caption>{second}</Caption>
+    </>
+  );
+  return [
+    {
+      label: t('list.name'),
+      value: (row) => row.name,
+      render: ({ isSelf, name, node }) => twoLines(isSelf ? t('cluster.here', { name }) : name, node),
+    },
+    { label: t('list.id'), value: (row) => row.node, hidden: true },
+    { label: t('cluster.fact.role'), value: (row) => t(`clusterRole.${row.role}.name`), filter: true },
+    {
+      label: t('list.state'),
+      value: (row) => t(`presence.${presenceOf(row)[1]}`),
+      filter: true,
+      render: (row) => <PresenceBadge member={row} />,
+    },
+    {
+      label: t('list.address'),
+      value: (row) => row.peerAddress,
+      render: (row) => twoLines(row.peerAddress, row.site),
+      fit: 'nowrap',
+    },
+    { label: t('list.site'), value: (row) => row.site, filter: true, hidden: true },
+    { label: t('cluster.version'), value: (row) => row.version },
+    {
+      label: t('list.details'),
+      value: (row) =>
+        [...describeLog(row, t), ...describeEtcd(row, t), ...describeSpool(row, members, t)].join(' · '),
+    },
+  ];
 }
 
-export function MemberItem({ member, members, onDrain, onRemove, onReplace, onSwitchover }: MemberItemProps) {
+const ICONS = {
+  switchover: IconArrowsExchange,
+  replace: IconReplace,
+  drain: IconTransferOut,
+  remove: IconTrash,
+};
+export type MemberAction = keyof typeof ICONS;
+
+interface MemberMenuProps {
+  readonly name: string;
+  readonly actions: readonly MemberAction[];
+  onAction(action: MemberAction): void;
+}
+
+export function MemberMenu({ name, actions, onAction }: MemberMenuProps) {
   const { t } = useTranslation();
-  const facts = [member.site, member.peerAddress, member.version, member.node].filter((fact) => fact !== '');
-  const states = [
-    ...describeLog(member, t),
-    ...describeEtcd(member, t),
-    ...describeSpool(member, members, t),
-  ];
+  if (actions.length === 0) return null;
   return (
-    <Group className="sg-row" justify="space-between" wrap="nowrap" align="flex-start" gap="sm">
-      <div style={{ minWidth: 0 }}>
-        <RowTitle long>{member.isSelf ? t('cluster.here', { name: member.name }) : member.name}</RowTitle>
-        <LongText>
-          {t(`clusterRole.${member.role}.name`)}
-          {states.map((state) => ` · ${state}`)}
-        </LongText>
-        <Caption long>{facts.join(' · ')}</Caption>
-      </div>
-      <Stack gap={4} align="flex-end" style={{ flexShrink: 0 }}>
-        <PresenceBadge member={member} />
-        <Flex direction={{ base: 'column', sm: 'row' }} align="flex-end" gap={4}>
-          {Object.entries({
-            switchover: onSwitchover,
-            replace: onReplace,
-            drain: onDrain,
-            remove: onRemove,
-          }).map(
-            ([action, onClick]) =>
-              onClick && (
-                <SecondaryButton
-                  key={action}
-                  size="compact-xs"
-                  aria-label={t(`cluster.${action}.named`, { name: member.name })}
-                  onClick={onClick}
-                >
-                  {t(`cluster.${action}.action`)}
-                </SecondaryButton>
-              ),
-          )}
-        </Flex>
-      </Stack>
-    </Group>
+    <RowMenu
+      label={t('cluster.actionsFor', { name })}
+      items={actions.map((action) => ({
+        action,
+        icon: ICONS[action],
+        dangerous: action === 'remove',
+        shown: true,
+      }))}
+      labelOf={(action) => t(`cluster.${action}.named`, { name })}
+      onAction={onAction}
+    />
   );
 }
 

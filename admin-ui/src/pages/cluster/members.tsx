@@ -3,6 +3,7 @@
  * generation increases with each recovery from a lost quorum.
  */
 
+import { CONDITION_TONES, offlineNames } from './cluster-state.tsx';
 import { DataList, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -13,14 +14,14 @@ import { useCan } from '../../auth/use-session.ts';
 import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
 import { formatNumber } from '../../components/format.tsx';
 import { Surface } from '../../components/layout.tsx';
-import { ListCard } from '../../components/lists.tsx';
+import { DataTable } from '../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { LoadFailure } from '../../components/query-result.tsx';
 import { BodyText, Fact, type Tone } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { AlertList } from '../system/alerts/alert-text.tsx';
 import type { ClusterDialog } from './cluster-dialogs.tsx';
-import { CONDITION_TONES, offlineNames } from './cluster-state.tsx';
-import { MemberItem } from './member-row.tsx';
+import { type MemberAction, MemberMenu, memberColumns } from './member-row.tsx';
 import { DrainProgress } from './operation-progress.tsx';
 import { ReplacementNotice } from './replacement-dialog.tsx';
 import { SwitchoverNotice } from './switchover.tsx';
@@ -90,15 +91,13 @@ export function Members({ status, onOpen }: MembersProps) {
       )}
       {switchover !== null && <SwitchoverNotice switchover={switchover} />}
       <StatusNotices status={status} nameOf={nameOf} />
-      <ListCard
+      <DataTable
+        name={t('cluster.members')}
         title={t('cluster.members')}
         rows={members}
-        columns={[
-          { label: t('list.name'), value: (row) => row.name },
-          { label: t('list.id'), value: (row) => row.node },
-          { label: t('list.site'), value: (row) => row.site, filter: true },
-        ]}
-        renderRow={(member) => {
+        columns={memberColumns(members, t)}
+        rowKey={(member) => member.node}
+        rowActions={(member) => {
           const { node, isSelf } = member;
           const canRemove = members.length > 1;
           const canReplace = canRemove && !isSelf && writable && replacement === null;
@@ -108,16 +107,12 @@ export function Members({ status, onOpen }: MembersProps) {
           const isPair = members.length === 2 && members.some(({ role }) => role === 'voter');
           const isSwitching = switchover !== null && switchover.stage !== 'undone';
           const canSwitch = isPair && member.role !== 'voter' && writable && !isSwitching;
+          const possible = { switchover: canSwitch, replace: canReplace, drain: canDrain, remove: canRemove };
+          const actions = (Object.keys(possible) as MemberAction[]).filter(
+            (action) => possible[action] && can(`cluster.${action}`),
+          );
           return (
-            <MemberItem
-              key={node}
-              member={member}
-              members={members}
-              onSwitchover={canSwitch ? opener('cluster.switchover', { kind: 'switchover', node }) : null}
-              onDrain={canDrain ? opener('cluster.drain', { kind: 'drain', node }) : null}
-              onRemove={canRemove ? opener('cluster.remove', { kind: 'remove', node }) : null}
-              onReplace={canReplace ? opener('cluster.replace', { kind: 'replace', node }) : null}
-            />
+            <MemberMenu name={member.name} actions={actions} onAction={(kind) => onOpen({ kind, node })} />
           );
         }}
       />
@@ -199,7 +194,7 @@ function CopiesCard() {
   const { t } = useTranslation();
   const query = useQuery({ ...overviewQuery, refetchInterval: REFRESH_MS });
   const copies = query.data?.status.copies;
-  if (!copies) return null;
+  if (!copies) return <LoadFailure title={t('copies.title')} error={query.error} />;
   return (
     <Surface title={t('copies.title')}>
       <DataList labelWidth={240}>

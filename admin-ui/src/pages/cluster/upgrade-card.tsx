@@ -13,7 +13,7 @@ import { TextField } from '../../components/fields.tsx';
 import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
 import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
+import { LoadFailure, QueryResult } from '../../components/query-result.tsx';
 import { BodyText, Hint, LongText } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { StepList, StepTimeline } from './operation-progress.tsx';
@@ -25,13 +25,13 @@ export function UpgradeCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [dialog, setDialog] = useState<'begin' | 'goOn' | 'cancel' | null>(null);
-  const { data, isError } = useQuery({
+  const { data, error, isError } = useQuery({
     queryKey: ['cluster', 'upgrade'],
     queryFn: () => api.upgrade.status.query(),
     refetchInterval: ({ state }) => (state.data?.upgrade?.state === 'running' ? ACTIVE_POLL_MS : REFRESH_MS),
     enabled: can('upgrade.status'),
   });
-  if (!data) return null;
+  if (!data) return <LoadFailure title={t('upgrade.title')} error={error} />;
   const { upgrade } = data;
   const activeUpgrade = upgrade?.state === 'running' || upgrade?.state === 'stopped' ? upgrade : null;
   const close = (): void => setDialog(null);

@@ -1,20 +1,20 @@
 /** The demo mailbox. Shows messages exactly as they left the gateway, and sends sample messages. */
-import { Box, Button, Group, SimpleGrid, Stack, Text } from '@mantine/core';
+
+import { Box, Button, Flex, Group, Text } from '@mantine/core';
 import { IconInbox, IconSend } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useInsidePort } from '../../api/queries.ts';
-import type { MailboxRow } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { actionProps, RowButton } from '../../components/buttons.tsx';
-import { RowTime } from '../../components/format.tsx';
+import { badgeColumn } from '../../components/columns.tsx';
 import { EmptyState, PageHeader, Surface } from '../../components/layout.tsx';
-import { RowList } from '../../components/lists.tsx';
+import { DataTable } from '../../components/lists.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Caption, Hint, RowTitle, StatusBadge } from '../../components/text.tsx';
+import { Hint } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { MessageView, PROTECTION_TONES } from './message-view.tsx';
 
@@ -50,65 +50,45 @@ export function MailboxPage() {
               </EmptyState>
             </Surface>
           ) : (
-            <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
-              <div>
-                <Surface title={t('mailbox.list')} aside={clearButton} flush>
-                  <RowList
-                    name={t('mailbox.title')}
-                    rows={rows}
-                    columns={[
-                      { label: t('list.time'), value: (row) => row.arrivedAtMs, isTime: true },
-                      { label: t('list.sender'), value: (row) => row.sender },
-                      { label: t('list.recipient'), value: (row) => row.recipients.join(' ') },
-                      { label: t('list.what'), value: (row) => row.subject },
-                    ]}
-                    renderRow={(row) => (
-                      <MailboxItem
-                        key={row.id}
-                        row={row}
-                        selected={row.id === id}
-                        onChoose={() => setSelected(row.id)}
-                      />
-                    )}
-                  />
-                </Surface>
-              </div>
-              <div>{id !== null && <MessageView id={id} />}</div>
-            </SimpleGrid>
+            <Flex direction={{ base: 'column', md: 'row' }} gap="lg">
+              <Box flex={{ md: '3 1 0' }} miw={0}>
+                <DataTable<(typeof rows)[number]>
+                  title={t('mailbox.list')}
+                  aside={clearButton}
+                  name={t('mailbox.title')}
+                  rows={rows}
+                  columns={[
+                    {
+                      label: t('mailbox.subject'),
+                      value: (row) => row.subject || t('mailbox.noSubject'),
+                      fit: 'truncate',
+                    },
+                    { label: t('list.sender'), value: (row) => row.sender, hidden: true },
+                    {
+                      label: t('list.recipient'),
+                      value: (row) => row.recipients.join(', '),
+                      fit: 'truncate',
+                    },
+                    badgeColumn(
+                      t('mailbox.protection'),
+                      (row) => t(`leftAs.${row.protection}`),
+                      (row) => PROTECTION_TONES[row.protection],
+                    ),
+                    { label: t('list.time'), value: (row) => row.arrivedAtMs, isTime: true },
+                  ]}
+                  rowKey={(row) => row.id}
+                  onOpen={(row) => setSelected(row.id)}
+                  openKey={id ?? undefined}
+                />
+              </Box>
+              <Box flex={{ md: '2 1 0' }} miw={0}>
+                {id !== null && <MessageView id={id} />}
+              </Box>
+            </Flex>
           )
         }
       </QueryResult>
     </>
-  );
-}
-
-interface MailboxItemProps {
-  readonly row: MailboxRow;
-  readonly selected: boolean;
-  onChoose(): void;
-}
-
-function MailboxItem({ row, selected, onChoose }: MailboxItemProps) {
-  const { t } = useTranslation();
-  return (
-    <button
-      type="button"
-      className="sg-row-button"
-      data-chosen={selected}
-      aria-pressed={selected}
-      onClick={onChoose}
-    >
-      <Stack gap={2}>
-        <Group justify="space-between" wrap="nowrap" gap="sm">
-          <RowTitle truncate>{row.subject === '' ? t('mailbox.noSubject') : row.subject}</RowTitle>
-          <RowTime atMs={row.arrivedAtMs} />
-        </Group>
-        <Caption truncate>
-          {row.sender} → {row.recipients.join(', ')}
-        </Caption>
-        <StatusBadge tone={PROTECTION_TONES[row.protection]}>{t(`leftAs.${row.protection}`)}</StatusBadge>
-      </Stack>
-    </button>
   );
 }
 

@@ -1,7 +1,7 @@
 /** The gateway's operators and their roles. */
 
-import { Button, Group, Menu } from '@mantine/core';
-import { IconDots, IconUserShield } from '@tabler/icons-react';
+import { Button } from '@mantine/core';
+import { IconBuilding, IconKey, IconUserCheck, IconUserOff, IconUserShield } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
@@ -11,11 +11,12 @@ import { organisationsQuery } from '../../api/queries.ts';
 import type { OperatorRow } from '../../api/types.ts';
 import { HistoryLink } from '../../auth/history-link.tsx';
 import { useCan } from '../../auth/use-session.ts';
-import { SubtleButton } from '../../components/buttons.tsx';
+import { badgeColumn } from '../../components/columns.tsx';
 import { PageHeader } from '../../components/layout.tsx';
-import { ListCard } from '../../components/lists.tsx';
+import { DataTable } from '../../components/lists.tsx';
+import { organisationName } from '../../components/organisation-select.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { Caption, RowTitle, StatusBadge } from '../../components/text.tsx';
+import { RowMenu } from '../../components/row-menu.tsx';
 import { CreateOperatorDialog, type OperatorChange, OperatorDialog } from './operator-dialogs.tsx';
 
 const rolesText = ({ roles, ownRoles = [] }: OperatorRow, t: TFunction): string =>
@@ -42,25 +43,30 @@ export function OperatorsPage() {
       />
       <QueryResult query={query}>
         {(operators) => (
-          <ListCard
+          <DataTable<OperatorRow>
             name={t('operators.title')}
             rows={operators}
             columns={[
               { label: t('operators.id'), value: (one) => one.id },
-              { label: t('list.name'), value: (one) => one.name },
+              { label: t('operators.name'), value: (one) => one.name },
               { label: t('operators.roles'), value: (one) => rolesText(one, t), filter: true },
               {
-                label: t('list.state'),
-                value: (one) => t(one.enabled ? 'operators.enabled' : 'operators.disabled'),
-                filter: true,
+                label: t('organisations.owner'),
+                value: (one) => one.organisation && organisationName(one.organisation, t),
+                hidden: operators.every((one) => one.organisation === null),
               },
+              badgeColumn(
+                t('list.state'),
+                (one) => t(one.enabled ? 'operators.enabled' : 'operators.disabled'),
+                (one) => (one.enabled ? 'good' : 'none'),
+              ),
             ]}
-            renderRow={(operator) => (
-              <OperatorItem
-                key={operator.id}
-                operator={operator}
-                onChange={can('operators.setRoles') ? setChange : null}
-              />
+            rowKey={(one) => one.id}
+            rowActions={(operator) => (
+              <>
+                <HistoryLink of="operator" id={operator.id} />
+                {can('operators.setRoles') && <OperatorMenu operator={operator} onChange={setChange} />}
+              </>
             )}
           />
         )}
@@ -71,57 +77,43 @@ export function OperatorsPage() {
   );
 }
 
-interface OperatorItemProps {
-  readonly operator: OperatorRow;
-  readonly onChange: ((change: OperatorChange) => void) | null;
-}
-
-function OperatorItem({ operator, onChange }: OperatorItemProps) {
+function OperatorMenu({
+  operator,
+  onChange,
+}: {
+  operator: OperatorRow;
+  onChange(change: OperatorChange): void;
+}) {
   const { t } = useTranslation();
   const { data: organisations = [] } = useQuery(organisationsQuery);
   return (
-    <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
-      <div style={{ minWidth: 0 }}>
-        <RowTitle truncate>
-          {operator.id}
-          {operator.name !== '' && ` (${operator.name})`}
-        </RowTitle>
-        <Caption>
-          {rolesText(operator, t)}
-          {operator.organisation !== null && ` · ${t('organisation.only', { name: operator.organisation })}`}
-        </Caption>
-      </div>
-      <Group gap="xs" wrap="nowrap">
-        <StatusBadge tone={operator.enabled ? 'good' : 'none'}>
-          {t(operator.enabled ? 'operators.enabled' : 'operators.disabled')}
-        </StatusBadge>
-        <HistoryLink of="operator" id={operator.id} />
-        {onChange && (
-          <Menu position="bottom-end">
-            <Menu.Target>
-              <SubtleButton color="gray.7" aria-label={t('operators.menu', { id: operator.id })}>
-                <IconDots size={18} aria-hidden />
-              </SubtleButton>
-            </Menu.Target>
-            <Menu.Dropdown>
-              <Menu.Item onClick={() => onChange({ kind: 'roles', operator })}>
-                {t('operators.roles')}
-              </Menu.Item>
-              {(organisations.length > 1 || operator.organisation !== null) && (
-                <Menu.Item onClick={() => onChange({ kind: 'scope', operator })}>
-                  {t('operators.scope')}
-                </Menu.Item>
-              )}
-              <Menu.Item onClick={() => onChange({ kind: 'password', operator })}>
-                {t('operators.password')}
-              </Menu.Item>
-              <Menu.Item onClick={() => onChange({ kind: 'enabled', operator })}>
-                {t(operator.enabled ? 'operators.disable' : 'operators.enable')}
-              </Menu.Item>
-            </Menu.Dropdown>
-          </Menu>
-        )}
-      </Group>
-    </Group>
+    <RowMenu<OperatorChange['kind']>
+      label={t('operators.menu', { id: operator.id })}
+      items={[
+        { action: 'roles', icon: IconUserShield, shown: true },
+        {
+          action: 'scope',
+          icon: IconBuilding,
+          shown: organisations.length > 1 || operator.organisation !== null,
+        },
+        { action: 'password', icon: IconKey, shown: true },
+        {
+          action: 'enabled',
+          icon: operator.enabled ? IconUserOff : IconUserCheck,
+          shown: true,
+          dangerous: operator.enabled,
+        },
+      ]}
+      labelOf={(kind) =>
+        t(
+          kind === 'enabled'
+            ? operator.enabled
+              ? 'operators.disable'
+              : 'operators.enable'
+            : `operators.${kind}`,
+        )
+      }
+      onAction={(kind) => onChange({ kind, operator })}
+    />
   );
 }

@@ -1,19 +1,20 @@
 /** The organisations that share this gateway, and the mail domains of each. */
-import { Group, NativeSelect, Stack, TextInput } from '@mantine/core';
+
+import { Group, NativeSelect, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { organisationsQuery } from '../../api/queries.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { AddButton, RowButton } from '../../components/buttons.tsx';
+import { DomainLink } from '../../components/address-link.tsx';
+import { AddButton, DangerButton, RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { PageHeader } from '../../components/layout.tsx';
-import { ListCard } from '../../components/lists.tsx';
+import { DataTable } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { organisationName } from '../../components/organisation-select.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { BodyText, Caption, RowTitle } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 
 type Organisation = Awaited<ReturnType<typeof api.organisations.list.query>>[number];
@@ -31,39 +32,14 @@ export function OrganisationsPage() {
   const domainsOfOthers = (name: string): string[] =>
     query.data?.flatMap((one) => (one.name === name ? [] : one.domains)) ?? [];
   const rulesText = (row: Organisation): string => t(`organisations.${row.ownRules ? 'own' : 'common'}`);
-  const button = (action: Step['action'], name: string) =>
-    can(`organisations.${action}`) && (
-      <RowButton onClick={() => setStep({ action, name })}>{t(`organisations.${action}.action`)}</RowButton>
+  const button = (action: Step['action'], name: string) => {
+    const Button = action === 'remove' ? DangerButton : RowButton;
+    return (
+      can(`organisations.${action}`) && (
+        <Button onClick={() => setStep({ action, name })}>{t(`organisations.${action}.action`)}</Button>
+      )
     );
-  const renderRow = (row: Organisation) => (
-    <Stack
-      key={row.name}
-      className="sg-row sg-long"
-      gap="xs"
-      role="group"
-      aria-label={organisationName(row.name, t)}
-    >
-      <Group justify="space-between" gap="sm">
-        <Stack gap={2} flex="1 1 240px">
-          <RowTitle>{organisationName(row.name, t)}</RowTitle>
-          <BodyText>{row.domains.join(', ') || t('organisations.noDomain')}</BodyText>
-          <Caption>
-            {rulesText(row)}
-            {row.operators.length > 0 && ` · ${t('operators.title')}: ${row.operators.join(', ')}`}
-          </Caption>
-        </Stack>
-        <Group gap="xs">
-          {domainsOfOthers(row.name).length > 0 && button('giveDomain', row.name)}
-          {row.name !== 'first' && button('remove', row.name)}
-        </Group>
-      </Group>
-      {row.domains.length > 0 && row.readElsewhere.length > 0 && (
-        <Notice tone="warn">
-          {t('organisations.readElsewhere', { readers: row.readElsewhere.join(', ') })}
-        </Notice>
-      )}
-    </Stack>
-  );
+  };
   const add = (
     <AddButton onClick={() => setStep({ action: 'add', name: '' })}>
       {t('organisations.add.action')}
@@ -75,17 +51,45 @@ export function OrganisationsPage() {
       <PageHeader title={title} lead={t('organisations.lead')} actions={can('organisations.add') && add} />
       <QueryResult query={query}>
         {(rows) => (
-          <ListCard
-            name={title}
-            rows={rows}
-            columns={[
-              { label: t('list.name'), value: (row) => row.name },
-              { label: t('domains.title'), value: (row) => row.domains.join(', ') },
-              { label: t('rules.title'), value: rulesText, filter: true },
-              { label: t('operators.title'), value: (row) => row.operators.join(', ') },
-            ]}
-            renderRow={renderRow}
-          />
+          <>
+            {rows
+              .filter((row) => row.domains.length > 0 && row.readElsewhere.length > 0)
+              .map((row) => (
+                <Notice key={row.name} tone="warn" title={organisationName(row.name, t)}>
+                  {t('organisations.readElsewhere', { readers: row.readElsewhere.join(', ') })}
+                </Notice>
+              ))}
+            <DataTable
+              name={title}
+              rows={rows}
+              columns={[
+                { label: t('list.name'), value: (row) => organisationName(row.name, t) },
+                {
+                  label: t('organisations.domains'),
+                  value: (row) => row.domains.join(', '),
+                  render: ({ domains }) =>
+                    domains.length === 0 ? (
+                      t('organisations.noDomain')
+                    ) : (
+                      <Group gap="0 0.75rem">
+                        {domains.map((domain) => (
+                          <DomainLink key={domain} domain={domain} />
+                        ))}
+                      </Group>
+                    ),
+                },
+                { label: t('organisation.whoseRules'), value: rulesText, filter: true },
+                { label: t('operators.title'), value: (row) => row.operators.join(', ') },
+              ]}
+              rowKey={(row) => row.name}
+              rowActions={({ name }) => (
+                <>
+                  {domainsOfOthers(name).length > 0 && button('giveDomain', name)}
+                  {name !== 'first' && button('remove', name)}
+                </>
+              )}
+            />
+          </>
         )}
       </QueryResult>
       {step && <StepDialog {...step} domains={domainsOfOthers(step.name)} onClose={() => setStep(null)} />}

@@ -1,5 +1,6 @@
 /** The built-in roles, and custom roles composed of the same permissions. */
-import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
+
+import { NativeSelect, SimpleGrid, TextInput } from '@mantine/core';
 import { IconUserShield } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -7,12 +8,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { invalidate } from '../../api/query-client.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { AddButton, RowButton } from '../../components/buttons.tsx';
+import { AddButton, DangerButton, RowButton } from '../../components/buttons.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
 import { EmptyList, PageHeader, Surface } from '../../components/layout.tsx';
-import { RowList } from '../../components/lists.tsx';
+import { DataTable } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
-import { BodyText, Caption, RowTitle } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { type AllRoles, type CustomRole, permissionText, ROLES, rolesQuery } from './roles.ts';
 
@@ -26,21 +26,6 @@ export function RolesPage() {
   const [removing, setRemoving] = useState<string | null>(null);
   const describePermissions = (role: CustomRole): string =>
     role.permissions.map((name) => permissionText(name, t)).join('; ');
-  const renderRow = (role: CustomRole) => (
-    <Group key={role.name} className="sg-row" justify="space-between" gap="sm">
-      <Stack gap={2} flex="1 1 240px">
-        <RowTitle>{role.name}</RowTitle>
-        <BodyText>{describePermissions(role)}</BodyText>
-        <Caption>{role.operators.join(', ') || t('roles.nobody')}</Caption>
-      </Stack>
-      {canEdit && (
-        <Group gap="xs">
-          <RowButton onClick={() => setEditing(role)}>{t('roles.change')}</RowButton>
-          <RowButton onClick={() => setRemoving(role.name)}>{t('roles.remove')}</RowButton>
-        </Group>
-      )}
-    </Group>
-  );
   const add = <AddButton onClick={() => setEditing(EMPTY_ROLE)}>{t('roles.add')}</AddButton>;
   return (
     <>
@@ -48,15 +33,27 @@ export function RolesPage() {
       <QueryResult query={query}>
         {(all) => (
           <Surface title={t('roles.own')} flush>
-            <RowList
+            <DataTable
+              bare
               name={t('roles.own')}
               rows={all.roles}
               columns={[
                 { label: t('roles.name'), value: (role) => role.name },
                 { label: t('roles.permissions'), value: describePermissions },
-                { label: t('operators.title'), value: (role) => role.operators.join(', ') },
+                {
+                  label: t('operators.title'),
+                  value: (role) => role.operators.join(', ') || t('roles.nobody'),
+                },
               ]}
-              renderRow={renderRow}
+              rowKey={(role) => role.name}
+              rowActions={(role) =>
+                canEdit && (
+                  <>
+                    <RowButton onClick={() => setEditing(role)}>{t('roles.change')}</RowButton>
+                    <DangerButton onClick={() => setRemoving(role.name)}>{t('roles.remove')}</DangerButton>
+                  </>
+                )
+              }
               empty={<EmptyList icon={IconUserShield} topic="roles.none" />}
             />
             {editing && <RoleDialog role={editing} all={all} onClose={() => setEditing(null)} />}
@@ -80,14 +77,16 @@ export function RolesPage() {
 function BuiltInRoles() {
   const { t } = useTranslation();
   return (
-    <Surface title={t('roles.seven')} flush>
-      {ROLES.map((role) => (
-        <div key={role} className="sg-row">
-          <RowTitle>{t(`role.${role}`)}</RowTitle>
-          <BodyText>{t(`roleDoes.${role}`)}</BodyText>
-        </div>
-      ))}
-    </Surface>
+    <DataTable
+      title={t('roles.seven')}
+      name={t('roles.seven')}
+      rows={ROLES}
+      columns={[
+        { label: t('list.name'), value: (role) => t(`role.${role}`), fit: 'nowrap' },
+        { label: t('roles.permissions'), value: (role) => t(`roleDoes.${role}`) },
+      ]}
+      rowKey={(role) => role}
+    />
   );
 }
 

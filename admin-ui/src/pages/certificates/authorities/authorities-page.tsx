@@ -1,23 +1,25 @@
 /** The gateway's own CAs: the root, the issuing CAs below it, and their CRLs. */
 
-import { Group, Stack } from '@mantine/core';
+import { Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { Link } from '@tanstack/react-router';
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { AuthorityRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
+import { badgeColumn, dateColumn } from '../../../components/columns.tsx';
 import { dialogTexts, ReasonButton } from '../../../components/form-dialog.tsx';
-import { formatDate } from '../../../components/format.tsx';
 import { PageHeader } from '../../../components/layout.tsx';
-import { certificateLink } from '../../../components/links.tsx';
-import { ListCard } from '../../../components/lists.tsx';
+import { certificateLink, TextLink } from '../../../components/links.tsx';
+import type { Column } from '../../../components/list-view.ts';
+import { DataTable } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { shortName } from '../certificate-text.ts';
 import { DomainKeysCard } from './domain-keys-card.tsx';
 import { HsmKeysCard } from './hsm-keys-card.tsx';
 import { IssuersCard } from './issuers-card.tsx';
+import { OutstandingRevocations } from './outstanding-revocations.tsx';
 import { ProfilesCard } from './profiles-card.tsx';
 import { ReissueCard } from './reissue-card.tsx';
 import { CompanyRootCard, RootKeyCard } from './root-cards.tsx';
@@ -46,19 +48,16 @@ export function AuthoritiesPage() {
       <QueryResult query={query}>
         {(rows) => (
           <Stack gap="lg">
-            <ListCard
-              name={t('certificates.tab.authorities')}
+            <DataTable
+              name={t('authorities.title')}
               rows={rows}
-              columns={[
-                { label: t('list.name'), value: (row) => row.name },
-                { label: t('list.issuer'), value: (row) => row.issuer, filter: true },
-                { label: t('list.until'), value: (row) => row.notAfterMs, isTime: true },
-              ]}
-              renderRow={(row) => <AuthorityItem key={row.authorityId} row={row} />}
+              columns={authorityColumns(t)}
+              rowKey={(row) => row.certificate}
             />
             {can('domainKeys.list') && <DomainKeysCard />}
             <ProfilesCard />
             <IssuersCard />
+            <OutstandingRevocations />
             <ReissueCard authorities={rows} />
             {can('residentKeys.read') && <HsmKeysCard />}
             {can('authorities.saveKey') && <RootKeyCard place={rows[0]?.key ?? 'here'} />}
@@ -70,33 +69,30 @@ export function AuthoritiesPage() {
   );
 }
 
-/** One of the gateway's CAs: what it currently issues, its expiry and the state of its CRL. */
-function AuthorityItem({ row }: { row: AuthorityRow }) {
-  const { t } = useTranslation();
-  const facts = [
-    row.purpose === 'root' ? t('authorities.root') : t('authorities.below', { name: row.issuer }),
-    t('certificates.until', { day: formatDate(row.notAfterMs) }),
-    t('authorities.inUse', { count: row.inUse }),
-    row.list === null
-      ? t('authorities.noList')
-      : t('authorities.list', { count: row.list.lines, day: formatDate(row.list.nextUpdateMs) }),
-  ];
-  return (
-    <Link {...certificateLink(row.certificate)} className="sg-row-link">
-      <Group justify="space-between" gap="xs">
-        <RowTitle long>{row.name}</RowTitle>
-        <AuthorityState row={row} />
-      </Group>
-      <Caption long>{facts.join(' · ')}</Caption>
-    </Link>
-  );
-}
+const authorityColumns = (t: TFunction): Column<AuthorityRow>[] => [
+  {
+    label: t('list.name'),
+    value: (row) => row.name,
+    render: (row) => <TextLink {...certificateLink(row.certificate)}>{shortName(row.name)}</TextLink>,
+  },
+  {
+    label: t('list.issuer'),
+    value: (row) => (row.purpose === 'root' ? t('authorities.root') : shortName(row.issuer)),
+    filter: true,
+  },
+  dateColumn(t('certificate.until'), (row) => row.notAfterMs),
+  { label: t('authorities.column.inUse'), value: (row) => row.inUse, fit: 'number' },
+  { label: t('authorities.column.revoked'), value: (row) => row.list?.lines ?? null, fit: 'number' },
+  dateColumn(t('authorities.column.crl'), (row) => (row.revoked ? null : (row.list?.nextUpdateMs ?? null))),
+  badgeColumn(
+    t('list.state'),
+    (row) => t(`authorities.state.${stateOf(row)}`),
+    (row) => (row.revoked ? 'bad' : stateOf(row) === 'rests' ? 'none' : 'good'),
+  ),
+];
 
-function AuthorityState({ row }: { row: AuthorityRow }) {
-  const { t } = useTranslation();
-  if (row.revoked) return <StatusBadge tone="bad">{t('authorities.state.revoked')}</StatusBadge>;
-  if (row.key === 'away') return <StatusBadge tone="good">{t('authorities.state.away')}</StatusBadge>;
-  if (row.issues.length === 0) return <StatusBadge tone="none">{t('authorities.state.rests')}</StatusBadge>;
-  const issuesFor = row.issues.length > 1 ? 'all' : (row.issues[0] ?? 'people');
-  return <StatusBadge tone="good">{t(`authorities.state.${issuesFor}`)}</StatusBadge>;
+function stateOf({ revoked, key, issues }: AuthorityRow): string {
+  if (revoked) return 'revoked';
+  if (key === 'away') return 'away';
+  return issues.length > 1 ? 'all' : (issues[0] ?? 'rests');
 }

@@ -2,21 +2,28 @@
  * Domain keys, for partners that run a gateway, and the company key, with their expiry and public key downloads. The company key is
  * the OpenPGP key that certifies the users' keys.
  */
-import { Group, Stack } from '@mantine/core';
-import { IconDownload } from '@tabler/icons-react';
+
+import { Group } from '@mantine/core';
+import { IconDownload, IconKey, IconKeyOff } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { SharedKeys } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { actionProps, RowButton, SubtleButton } from '../../../components/buttons.tsx';
+import { DomainLink } from '../../../components/address-link.tsx';
+import { IconButton } from '../../../components/buttons.tsx';
+import { ExpiryBadge, expiresSoon } from '../../../components/columns.tsx';
 import { saveFile } from '../../../components/files.ts';
 import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { BodyText, Hint, RowTitle } from '../../../components/text.tsx';
+import { certificateLink, TextLink } from '../../../components/links.tsx';
+import { DataTable } from '../../../components/lists.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { RowMenu } from '../../../components/row-menu.tsx';
+import { BodyText } from '../../../components/text.tsx';
+import { toastError } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
 
 const TECHNOLOGIES = ['smime', 'openpgp'] as const;
@@ -34,55 +41,66 @@ export function DomainKeysCard() {
     else await api.domainKeys.renew.mutate({ domain, technology: action, reason });
   };
   const { company = null, domains = [] } = query.data ?? {};
+  const ownerOf = ({ domain }: DomainRow): string => domain || t('domainKeys.company');
   const text = step?.action === 'retire' ? 'retire' : 'renew';
   return (
-    <Surface title={t('domainKeys.title')}>
-      <BodyText mb="md">{t('domainKeys.text')}</BodyText>
-      <Stack gap="md">
-        {domains.map(({ domain, keys, assigned }) => (
-          <div key={domain}>
-            <RowTitle>{domain}</RowTitle>
-            {keys.length === 0 && !assigned && <Hint>{t('domainKeys.none')}</Hint>}
-            {keys.map((one) => (
-              <KeyItem key={one.id} shared={one} owner={domain} />
-            ))}
-            {assigned && <Hint>{t('domainKeys.assigned')}</Hint>}
-            {assigned?.map((one) => (
-              <KeyItem key={one.id} shared={one} owner={domain} />
-            ))}
-            {canEdit && (
-              <Group gap="xs" mt="xs">
-                {TECHNOLOGIES.map((action) => (
-                  <RowButton key={action} onClick={() => setStep({ domain, action })}>
-                    {t(
-                      keys.some(({ technology }) => technology === action)
-                        ? 'domainKeys.anew'
-                        : 'domainKeys.make',
-                      {
-                        technology: t(`technology.${action}`),
-                      },
-                    )}
-                  </RowButton>
-                ))}
-                {keys.length > 0 && (
-                  <SubtleButton onClick={() => setStep({ domain, action: 'retire' })}>
-                    {t('domainKeys.retire.action')}
-                  </SubtleButton>
-                )}
-              </Group>
-            )}
-          </div>
-        ))}
-        {company && (
-          <div>
-            <RowTitle>{t('domainKeys.company')}</RowTitle>
-            <KeyItem shared={company} owner={t('domainKeys.company')} />
-          </div>
+    <Surface title={t('domainKeys.title')} flush>
+      <BodyText px="md" pb="sm">
+        {t('domainKeys.text')}
+      </BodyText>
+      <QueryResult query={query}>
+        {() => (
+          <DataTable<DomainRow>
+            bare
+            name={t('domainKeys.title')}
+            rows={[...domains, ...(company ? [{ domain: '', keys: [company] }] : [])]}
+            columns={[
+              {
+                label: t('list.domain'),
+                value: ownerOf,
+                render: (row) => (row.domain === '' ? ownerOf(row) : <DomainLink domain={row.domain} />),
+              },
+              ...TECHNOLOGIES.map((technology) => ({
+                label: t(`technology.${technology}`),
+                isTime: true,
+                value: ({ keys }: DomainRow) =>
+                  keys.find((key) => key.technology === technology)?.endsAtMs ?? null,
+                render: (row: DomainRow) => (
+                  <KeysCell row={row} owner={ownerOf(row)} technology={technology} />
+                ),
+              })),
+            ]}
+            rowKey={(row) => row.domain}
+            rowActions={({ domain, keys }) =>
+              canEdit &&
+              domain !== '' && (
+                <RowMenu<Step['action']>
+                  label={t('domainKeys.actionsFor', { domain })}
+                  items={[
+                    ...TECHNOLOGIES.map((action) => ({ action, icon: IconKey, shown: true })),
+                    { action: 'retire', icon: IconKeyOff, dangerous: true, shown: keys.length > 0 },
+                  ]}
+                  labelOf={(action) =>
+                    action === 'retire'
+                      ? t('domainKeys.retire.action')
+                      : t(
+                          keys.some(({ technology }) => technology === action)
+                            ? 'domainKeys.anew'
+                            : 'domainKeys.make',
+                          { technology: t(`technology.${action}`) },
+                        )
+                  }
+                  onAction={(action) => setStep({ domain, action })}
+                />
+              )
+            }
+          />
         )}
-      </Stack>
+      </QueryResult>
       <ReasonDialog
         opened={step !== null}
         {...dialogTexts(t, `domainKeys.${text}`, { domain: step?.domain })}
+        dangerous={text === 'retire'}
         onClose={() => setStep(null)}
         onConfirm={confirm}
         invalidates={[['domain-keys']]}
@@ -91,29 +109,32 @@ export function DomainKeysCard() {
   );
 }
 
-type SharedKey = SharedKeys['domains'][number]['keys'][number];
+/** The company key has an empty domain. */
+type DomainRow = SharedKeys['domains'][number];
 
-function KeyItem({ shared: sharedKey, owner }: { shared: SharedKey; owner: string }) {
+function KeysCell({ row, owner, technology }: { row: DomainRow; owner: string; technology: Technology }) {
   const { t } = useTranslation();
-  const { id, technology, endsAtMs } = sharedKey;
   const format = technology === 'smime' ? 'pem' : 'openpgp-armored';
-  const saving = useAction(async () => saveFile(await api.certificates.export.query({ id, format })));
-  const name = t(`technology.${technology}`);
-  return (
-    <Group gap="sm">
-      <BodyText>
-        {endsAtMs === null
-          ? t('domainKeys.noEnd', { technology: name })
-          : t('domainKeys.until', { technology: name, day: formatDate(endsAtMs) })}
-      </BodyText>
-      <SubtleButton
-        leftSection={<IconDownload size={16} aria-hidden />}
-        aria-label={t('domainKeys.downloadOf', { technology: name, owner })}
-        {...actionProps(saving)}
-      >
-        {t('domainKeys.download')}
-      </SubtleButton>
-      <ErrorNotice error={saving.error} />
-    </Group>
+  const saving = useAction((id: string) =>
+    api.certificates.export.query({ id, format }).then(saveFile, toastError),
   );
+  const keys = [...row.keys, ...(row.assigned ?? [])].filter((key) => key.technology === technology);
+  if (keys.length === 0) return '–';
+  return keys.map((key) => (
+    <Group key={key.id} gap="0 0.5rem">
+      {!row.keys.includes(key) && <span>{t('domainKeys.assigned')}</span>}
+      <TextLink {...certificateLink(key.id)}>
+        {key.endsAtMs === null
+          ? t('certificates.noEnd')
+          : t('certificates.until', { day: formatDate(key.endsAtMs) })}
+      </TextLink>
+      {key.endsAtMs !== null && expiresSoon(key.endsAtMs) && <ExpiryBadge atMs={key.endsAtMs} />}
+      <IconButton
+        icon={IconDownload}
+        label={t('domainKeys.downloadOf', { technology: t(`technology.${technology}`), owner })}
+        title={t('domainKeys.download')}
+        onClick={() => saving.mutate(key.id)}
+      />
+    </Group>
+  ));
 }

@@ -1,5 +1,7 @@
 /** Moves existing keys into the HSM, or erases their sealed copies. Previews the selection first. */
+
 import { useQuery } from '@tanstack/react-query';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
@@ -10,6 +12,7 @@ import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { BodyText, Problems } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
+import { noteText } from '../note-text.ts';
 
 const GROUPS = ['authorities', 'signing', 'decryption', 'dkim', 'openpgp', 'imported', 'all', 'one'];
 const BATCH_KEYS = 10;
@@ -18,9 +21,9 @@ const PROBLEMS_SHOWN = 10;
 type Step = 'import' | 'erase';
 type Rows = Awaited<ReturnType<typeof api.residentKeys.plan.query>>;
 
-const problemsOf = (rows: Rows): string[] =>
+const problemsOf = (rows: Rows, t: TFunction): string[] =>
   rows.flatMap(({ keyId, owner, problem }) =>
-    problem === null ? [] : `${owner} (${keyId.slice(0, 8)}): ${problem}`,
+    problem === null ? [] : `${owner} (${keyId.slice(0, 8)}): ${noteText(problem, t)}`,
   );
 
 /** `isHidden` hides only the button, so that an open dialog can finish. */
@@ -57,7 +60,9 @@ function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
     const failed: string[] = [];
     try {
       for (let start = 0; start < ready.length; start += BATCH_KEYS)
-        failed.push(...problemsOf(await mutate({ keyIds: ready.slice(start, start + BATCH_KEYS), reason })));
+        failed.push(
+          ...problemsOf(await mutate({ keyIds: ready.slice(start, start + BATCH_KEYS), reason }), t),
+        );
     } finally {
       await invalidate(['resident-keys']);
     }
@@ -87,7 +92,7 @@ function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
           {t('residentKeys.ready', { ready: ready.length, skipped: rows.length - ready.length })}
         </BodyText>
       )}
-      <Problems problems={[...new Set([...failures, ...problemsOf(rows).slice(0, PROBLEMS_SHOWN)])]} />
+      <Problems problems={[...new Set([...failures, ...problemsOf(rows, t).slice(0, PROBLEMS_SHOWN)])]} />
       <ErrorNotice error={plan.error} />
     </ReasonDialog>
   );

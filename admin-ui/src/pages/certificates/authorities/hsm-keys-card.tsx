@@ -1,4 +1,5 @@
 /** Chooses which private keys are generated in the HSM, and reports whether existing HSM keys are reachable. */
+
 import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -11,6 +12,7 @@ import { SelectField } from '../../../components/fields.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { LoadFailure } from '../../../components/query-result.tsx';
 import { BodyText, Hint } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
@@ -30,7 +32,8 @@ export function HsmKeysCard() {
   const { t } = useTranslation();
   const query = useQuery({ queryKey: ['resident-keys'], queryFn: () => api.residentKeys.read.query() });
   const hsm = query.data;
-  if (!hsm || (!hsm.hasHsm && hsm.keys.length === 0)) return null;
+  if (!hsm || (!hsm.hasHsm && hsm.keys.length === 0))
+    return <LoadFailure title={t('residentKeys.title')} error={query.error} />;
   return (
     <Surface title={t('residentKeys.title')}>
       <KeyKindsForm hsm={hsm} />

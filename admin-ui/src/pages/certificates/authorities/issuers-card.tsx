@@ -2,22 +2,23 @@
 
 import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
-import { type ReactNode, useState } from 'react';
+import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { IssuerOutcome, IssuerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { DangerButton, RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { TextField } from '../../../components/fields.tsx';
 import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatDate, formatDateTime } from '../../../components/format.tsx';
+import { formatDate, formatDateTime, formatNumber } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { BodyText, Caption, LongText, RowTitle } from '../../../components/text.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { SidePanel } from '../../../components/side-panel.tsx';
+import { BodyText, LongText, StatusBadge } from '../../../components/text.tsx';
 import { SigningRequest } from '../signing-request.tsx';
 import { IssuerDialog } from './issuer-dialog.tsx';
-import { OutstandingRevocations } from './outstanding-revocations.tsx';
 
 export function IssuersCard() {
   const { t } = useTranslation();
@@ -28,33 +29,55 @@ export function IssuersCard() {
   const [outcome, setOutcome] = useState<IssuerOutcome | null>(null);
   const query = useQuery({ queryKey: ['issuers'], queryFn: () => api.issuers.list.query() });
   const canEdit = can('issuers.set');
+  const [openKey, setOpenKey] = useState<string>();
+  const open = query.data?.find((row) => keyOf(row) === openKey);
+  const nameOf = ({ domain, group }: IssuerRow): string =>
+    [domain === '*' ? t('profiles.all') : domain, group].filter(Boolean).join(' · ');
+  const failures = (row: IssuerRow): number => row.problems.length + (row.moreProblems ?? 0);
   return (
-    <Surface title={t('issuers.title')}>
-      <BodyText mb="md">{t('issuers.text')}</BodyText>
-      <Stack gap="md">
-        <RowList
-          name={t('issuers.title')}
-          rows={query.data ?? []}
-          columns={[
-            { label: t('list.domain'), value: (row) => row.domain },
-            { label: t('list.address'), value: (row) => row.url },
-            {
-              label: t('list.details'),
-              value: ({ issued, waiting }) => t('issuers.counts', { issued, waiting }),
-            },
-          ]}
-          renderRow={(row) => (
-            <IssuerItem key={`${row.domain}/${row.group}`} row={row}>
-              {canEdit && (
+    <Surface title={t('issuers.title')} flush>
+      <BodyText px="md" pb="sm">
+        {t('issuers.text')}
+      </BodyText>
+      <QueryResult query={query}>
+        {(rows) => (
+          <DataTable
+            bare
+            name={t('issuers.title')}
+            rows={rows}
+            columns={[
+              { label: t('list.domain'), value: nameOf },
+              { label: t('issuers.column.server'), value: (row) => row.url, fit: 'truncate' },
+              { label: t('issuers.column.issued'), value: (row) => row.issued, fit: 'number' },
+              { label: t('issuers.column.pending'), value: (row) => row.waiting, fit: 'number' },
+              {
+                label: t('list.failed'),
+                value: failures,
+                render: (row) =>
+                  failures(row) > 0 ? <StatusBadge tone="bad">{formatNumber(failures(row))}</StatusBadge> : 0,
+                fit: 'number',
+              },
+            ]}
+            rowKey={keyOf}
+            onOpen={(row) => setOpenKey(keyOf(row))}
+            openKey={openKey}
+            rowActions={(row) =>
+              canEdit && (
                 <>
                   <RowButton onClick={() => setEdited(row)}>{t('issuers.change')}</RowButton>
-                  <RowButton onClick={() => setRemoved(row)}>{t('issuers.remove.action')}</RowButton>
+                  <DangerButton onClick={() => setRemoved(row)}>{t('issuers.remove.action')}</DangerButton>
                 </>
-              )}
-            </IssuerItem>
-          )}
-        />
-        <OutstandingRevocations />
+              )
+            }
+          />
+        )}
+      </QueryResult>
+      {open && (
+        <SidePanel title={nameOf(open)} onClose={() => setOpenKey(undefined)}>
+          <IssuerDetails row={open} />
+        </SidePanel>
+      )}
+      <Stack gap="md" p="md">
         {outcome && <Outcome outcome={outcome} />}
         {canEdit && (
           <Group>
@@ -89,6 +112,7 @@ export function IssuersCard() {
       <ReasonDialog
         opened={removed !== null}
         {...dialogTexts(t, 'issuers.remove')}
+        dangerous
         onClose={() => setRemoved(null)}
         onConfirm={(reason) =>
           api.issuers.remove.mutate({ domain: removed?.domain ?? '', group: removed?.group, reason })
@@ -99,40 +123,35 @@ export function IssuersCard() {
   );
 }
 
-function IssuerItem({ row, children }: { readonly row: IssuerRow; readonly children: ReactNode }) {
+const keyOf = ({ domain, group }: IssuerRow): string => `${domain}/${group}`;
+
+function IssuerDetails({ row }: { readonly row: IssuerRow }) {
   const { t } = useTranslation();
-  const { domain, url, issued, waiting, problems, identityUntilMs } = row;
+  const { url, issued, waiting, problems, identityUntilMs } = row;
   return (
-    <div>
-      <RowTitle>
-        {domain === '*' ? t('profiles.all') : domain}
-        {row.group && ` · ${row.group}`}
-      </RowTitle>
+    <Stack gap="xs">
       <LongText>{url}</LongText>
       {row.product && <LongText>{`${t('issuers.field.product')}: ${row.product}`}</LongText>}
-      <Caption>
+      <BodyText>
         {t(`issuers.orderFor.${row.orderFor ?? 'senders'}`)} · {t('issuers.field.whilePending')}:{' '}
         {t(`issuers.whilePending.${row.whilePending ?? 'internal-ca'}`)}
         {row.autoRevoke && ` · ${t('issuers.field.autoRevoke')}`}
-      </Caption>
-      <Caption>{t('issuers.counts', { issued, waiting })}</Caption>
-      <Caption>
+      </BodyText>
+      <BodyText>{t('issuers.counts', { issued, waiting })}</BodyText>
+      <BodyText>
         {t(row.ordersPerMonth ? 'issuers.ordersOf' : 'issuers.orders', {
           number: row.ordersThisMonth,
           limit: row.ordersPerMonth,
         })}
-      </Caption>
+      </BodyText>
       {identityUntilMs !== null && (
-        <Caption>{t('issuers.identityUntil', { day: formatDate(identityUntilMs) })}</Caption>
+        <BodyText>{t('issuers.identityUntil', { day: formatDate(identityUntilMs) })}</BodyText>
       )}
       {problems.map(({ address, why }) => (
         <LongText key={address}>{t('issuers.problem', { address, why })}</LongText>
       ))}
       {row.moreProblems && <BodyText>{t('directory.more', { count: row.moreProblems })}</BodyText>}
-      <Group gap="xs" mt="xs">
-        {children}
-      </Group>
-    </div>
+    </Stack>
   );
 }
 

@@ -1,51 +1,53 @@
 /** Certificates that an external CA has yet to revoke. */
 
 import { useQuery } from '@tanstack/react-query';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { AddressLink } from '../../../components/address-link.tsx';
 import { RowButton } from '../../../components/buttons.tsx';
-import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
-import { RowList } from '../../../components/lists.tsx';
-import { LongText, RowTitle } from '../../../components/text.tsx';
+import { dialogTexts, ReasonButton } from '../../../components/form-dialog.tsx';
+import { DataTable } from '../../../components/lists.tsx';
+import { LoadFailure } from '../../../components/query-result.tsx';
 
 export function OutstandingRevocations() {
   const { t } = useTranslation();
-  const can = useCan();
-  const [confirmed, setConfirmed] = useState<string | null>(null);
-  const { data = [] } = useQuery({
+  const canConfirm = useCan()('issuers.confirmRevocations');
+  const { data = [], error } = useQuery({
     queryKey: ['issuers', 'revocations'],
     queryFn: () => api.issuers.revocations.query(),
   });
-  if (data.length === 0) return null;
-  return (
-    <>
-      <RowTitle>{t('issuers.revocations.title')}</RowTitle>
-      <RowList
-        name={t('issuers.revocations.title')}
-        rows={data}
-        columns={[
-          { label: t('list.address'), value: (row) => row.address },
-          { label: t('list.details'), value: (row) => `${row.serial} ${row.why}` },
-        ]}
-        renderRow={({ id, address, serial, url, why }) => (
-          <div key={id}>
-            <LongText>{t('issuers.revocations.row', { address, serial, url })}</LongText>
-            <LongText>{why || t('issuers.revocations.queued')}</LongText>
-            {can('issuers.confirmRevocations') && (
-              <RowButton onClick={() => setConfirmed(id)}>{t('issuers.confirm.action')}</RowButton>
-            )}
-          </div>
-        )}
-      />
-      <ReasonDialog
-        opened={confirmed !== null}
+  const title = t('issuers.revocations.title');
+  if (data.length === 0) return <LoadFailure title={title} error={error} />;
+  const confirmButton = (rows: Readonly<typeof data>) =>
+    canConfirm && (
+      <ReasonButton
+        button={<RowButton>{t('issuers.confirm.action')}</RowButton>}
         {...dialogTexts(t, 'issuers.confirm')}
-        onClose={() => setConfirmed(null)}
-        onConfirm={(reason) => api.issuers.confirmRevocations.mutate({ ids: [confirmed ?? ''], reason })}
+        onConfirm={(reason) =>
+          api.issuers.confirmRevocations.mutate({ ids: rows.map(({ id }) => id), reason })
+        }
         invalidates={[['issuers']]}
       />
-    </>
+    );
+  return (
+    <DataTable
+      title={title}
+      name={title}
+      rows={data}
+      columns={[
+        {
+          label: t('list.address'),
+          value: (row) => row.address,
+          render: (row) => <AddressLink address={row.address} />,
+        },
+        { label: t('certificate.serial'), value: (row) => row.serial },
+        { label: t('issuers.title'), value: (row) => row.url, filter: true },
+        { label: t('list.details'), value: (row) => row.why || t('issuers.revocations.queued') },
+      ]}
+      rowKey={(row) => row.id}
+      rowActions={(row) => confirmButton([row])}
+      bulkActions={canConfirm && confirmButton}
+    />
   );
 }

@@ -1,18 +1,19 @@
 /** The certificate profiles for new user certificates, by mail domain. */
-import { ActionIcon, Group, Select, Stack, TextInput } from '@mantine/core';
-import { IconTrash } from '@tabler/icons-react';
+
+import { Group, Select, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { ProfileRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { DangerButton, RowButton } from '../../../components/buttons.tsx';
 import { NumberField } from '../../../components/fields.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
-import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
+import { DataTable } from '../../../components/lists.tsx';
+import { QueryResult } from '../../../components/query-result.tsx';
+import { BodyText } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { DomainSelect } from './domain-select.tsx';
 
@@ -42,43 +43,57 @@ export function ProfilesCard() {
   const nameOf = (domain: string): string => (domain === '*' ? t('profiles.all') : domain);
   const canEdit = can('issuance.setProfile');
   return (
-    <Surface title={t('profiles.title')}>
-      <BodyText mb="md">{t('profiles.text')}</BodyText>
-      <Stack gap="sm">
-        <RowList
-          name={t('profiles.title')}
-          rows={query.data ?? []}
-          columns={[
-            { label: t('list.domain'), value: (row) => nameOf(row.domain) },
-            { label: t('list.details'), value: (row) => factsOf(row, t).join(', ') },
-          ]}
-          renderRow={(row) => (
-            <Group key={row.domain} justify="space-between" wrap="nowrap">
-              <div>
-                <RowTitle>{nameOf(row.domain)}</RowTitle>
-                <Caption long>{factsOf(row, t).join(' · ')}</Caption>
-              </div>
-              {canEdit && (
-                <Group gap="xs" wrap="nowrap">
+    <Surface
+      title={t('profiles.title')}
+      aside={canEdit && <RowButton onClick={() => setEdited(DEFAULT_PROFILE)}>{t('profiles.add')}</RowButton>}
+      flush
+    >
+      <BodyText px="md" pb="sm">
+        {t('profiles.text')}
+      </BodyText>
+      <QueryResult query={query}>
+        {(rows) => (
+          <DataTable
+            bare
+            name={t('profiles.title')}
+            rows={rows}
+            columns={[
+              { label: t('list.domain'), value: (row) => nameOf(row.domain) },
+              { label: t('profiles.validity'), value: ({ profile }) => profile.validityDays, fit: 'number' },
+              {
+                label: t('profiles.key'),
+                value: ({ profile }) => profile.key.toUpperCase().replace('RSA-', 'RSA '),
+              },
+              {
+                label: t('profiles.number'),
+                value: ({ profile }) => t(`profiles.certificates.${profile.certificates}`),
+              },
+              {
+                label: t('profiles.postQuantum'),
+                value: ({ profile }) => keysText(profile.postQuantum ?? ''),
+              },
+              {
+                label: t('profiles.organization'),
+                value: ({ profile }) => profile.organization?.name ?? null,
+              },
+            ]}
+            rowKey={(row) => row.domain}
+            rowActions={(row) =>
+              canEdit && (
+                <>
                   <RowButton onClick={() => setEdited(row)}>{t('profiles.change')}</RowButton>
-                  <ActionIcon
-                    variant="subtle"
+                  <DangerButton
                     aria-label={t('profiles.remove', { name: nameOf(row.domain) })}
                     onClick={() => setRemoved(row.domain)}
                   >
-                    <IconTrash size={16} aria-hidden />
-                  </ActionIcon>
-                </Group>
-              )}
-            </Group>
-          )}
-        />
-        {canEdit && (
-          <Group>
-            <SecondaryButton onClick={() => setEdited(DEFAULT_PROFILE)}>{t('profiles.add')}</SecondaryButton>
-          </Group>
+                    {t('profiles.removeAction')}
+                  </DangerButton>
+                </>
+              )
+            }
+          />
         )}
-      </Stack>
+      </QueryResult>
       {edited && <ProfileDialog row={edited} onClose={() => setEdited(null)} />}
       <ReasonDialog
         needsReason={false}
@@ -86,23 +101,13 @@ export function ProfilesCard() {
         title={t('profiles.removeTitle')}
         explanation={t('profiles.removeText')}
         action={t('profiles.removeAction')}
+        dangerous
         onClose={() => setRemoved(null)}
         onConfirm={(reason) => api.issuance.removeProfile.mutate({ domain: removed ?? '', reason })}
         invalidates={[['profiles']]}
       />
     </Surface>
   );
-}
-
-function factsOf({ profile }: ProfileRow, t: ReturnType<typeof useTranslation>['t']): string[] {
-  const { validityDays, key, certificates, organization, postQuantum } = profile;
-  return [
-    t('profiles.days', { count: validityDays }),
-    key.toUpperCase().replace('RSA-', 'RSA '),
-    t(`profiles.certificates.${certificates}`),
-    ...(postQuantum ? [keysText(postQuantum)] : []),
-    ...(organization ? [organization.name] : []),
-  ];
 }
 
 function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {

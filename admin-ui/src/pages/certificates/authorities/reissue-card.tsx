@@ -1,4 +1,5 @@
 /** Bulk reissuing of user certificates: start, pause and monitor a run. */
+
 import { Button, Group, NumberInput, Progress, Select, Switch } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -10,7 +11,7 @@ import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Card } from '../../../components/layout.tsx';
-import { Notice } from '../../../components/notice.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { BodyText, RowTitle } from '../../../components/text.tsx';
 import { useApprovalRedirect } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
@@ -39,8 +40,9 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
   return (
     <Card title={t('reissue.title')} gap="md">
       <BodyText>{t('reissue.text')}</BodyText>
+      <ErrorNotice error={query.error} />
       {progress && <Report progress={progress} />}
-      {can('issuance.beginReissue') && (
+      {can('issuance.beginReissue') && query.data !== undefined && (
         <Group>
           {isOpen ? (
             <>

@@ -10,6 +10,7 @@ import { fileAsBase64, saveFile } from '../../../components/files.ts';
 import { dialogTexts, ReasonDialog, type ReasonDialogProps } from '../../../components/form-dialog.tsx';
 import { formatDateTime } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
+import { LoadFailure } from '../../../components/query-result.tsx';
 import { BodyText } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useApprovalRedirect } from '../../../components/use-action.ts';
@@ -139,6 +140,7 @@ export function CompanyRootCard() {
   const close = (): void => setStep(null);
   const download = (pem: string): void =>
     saveFile({ fileName: 'issuing-ca.csr', mediaType: 'application/pkcs10', base64: btoa(pem) });
+  if (!requests.data) return <LoadFailure title={t('authorities.company.title')} error={requests.error} />;
   return (
     <Surface title={t('authorities.company.title')}>
       <BodyText mb="md">

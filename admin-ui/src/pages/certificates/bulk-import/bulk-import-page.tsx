@@ -11,16 +11,20 @@ import { invalidate } from '../../../api/query-client.ts';
 import type { ImportJob } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton } from '../../../components/buttons.tsx';
+import { badgeColumn } from '../../../components/columns.tsx';
 import { SelectField } from '../../../components/fields.tsx';
 import { fileAsBase64, saveFile } from '../../../components/files.ts';
 import { formatDateTime } from '../../../components/format.tsx';
 import { StackForm } from '../../../components/forms.tsx';
 import { PageHeader, Surface } from '../../../components/layout.tsx';
 import { TextLink } from '../../../components/links.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { SidePanel } from '../../../components/side-panel.tsx';
+import { BodyText, Caption, LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
+import { noteText } from '../note-text.ts';
 import { EntryDetails, OUTCOME_TONES } from '../report-list.tsx';
 
 /** What a file can contain, and the procedure that an operator needs for it. */
@@ -141,7 +145,7 @@ function UnfinishedImports() {
     queryKey: ['imports', 'unfinished'],
     queryFn: () => api.imports.unfinished.query(),
   });
-  if (!query.data?.length) return null;
+  if (!query.data?.length) return <ErrorNotice error={query.error} />;
   return (
     <Notice tone="warn" title={t('importMany.unfinished')}>
       {query.data.map(({ fileName, startedAtMs, files }) => (
@@ -200,12 +204,7 @@ function Report({ job, fileName, children, onSave }: ReportProps) {
         })}
         {job.filesBefore > 0 && ` ${t('importMany.before', { count: job.filesBefore })}`}
       </BodyText>
-      <ImportReportRows entries={job.entries} />
-      {hiddenCount > 0 && (
-        <BodyText px="md" py="sm">
-          {t('importMany.more', { number: hiddenCount })}
-        </BodyText>
-      )}
+      <ImportReportRows entries={job.entries} hiddenCount={hiddenCount} />
       {children}
     </Surface>
   );
@@ -216,25 +215,47 @@ type Entry = ImportJob['entries'][number];
 /** The number of entries displayed, rejected ones first. The downloadable report has them all. */
 const VISIBLE_ENTRIES_MAX = 100;
 
-function ImportReportRows({ entries }: { entries: readonly Entry[] }) {
+function ImportReportRows({ entries, hiddenCount }: { entries: readonly Entry[]; hiddenCount: number }) {
   const { t } = useTranslation();
   const isRejected = (entry: Entry): boolean => entry.outcome === 'refused';
-  const visibleEntries = [
-    ...entries.filter(isRejected),
-    ...entries.filter((entry) => !isRejected(entry)),
-  ].slice(0, VISIBLE_ENTRIES_MAX);
-  return visibleEntries.map((entry, index) => (
-    // biome-ignore lint/suspicious/noArrayIndexKey: the entries of a file are identified only by position.
-    <div className="sg-row" key={index}>
-      <Group justify="space-between" gap="xs">
-        <RowTitle long>{entry.name}</RowTitle>
-        <StatusBadge tone={OUTCOME_TONES[entry.outcome]}>{t(`importOutcome.${entry.outcome}`)}</StatusBadge>
-      </Group>
-      <Caption long>{entry.file}</Caption>
-      {entry.about && <EntryDetails about={entry.about} />}
-      {entry.note !== '' && <LongText>{entry.note}</LongText>}
-    </div>
-  ));
+  const [open, setOpen] = useState<Entry | null>(null);
+  const rows = [...entries.filter(isRejected), ...entries.filter((entry) => !isRejected(entry))]
+    .slice(0, VISIBLE_ENTRIES_MAX)
+    .map((entry, index) => ({ ...entry, index }));
+  return (
+    <>
+      <DataTable<(typeof rows)[number]>
+        bare
+        name={t('importMany.title')}
+        rows={rows}
+        columns={[
+          { label: t('list.name'), value: (row) => row.name },
+          { label: t('importMany.fileColumn'), value: (row) => row.file },
+          {
+            label: t('certificate.fingerprint'),
+            value: (row) => row.about?.fingerprint ?? null,
+            hidden: true,
+          },
+          badgeColumn(
+            t('list.state'),
+            (row) => t(`importOutcome.${row.outcome}`),
+            (row) => OUTCOME_TONES[row.outcome],
+          ),
+          { label: t('list.details'), value: (row) => noteText(row.note, t), width: '35%' },
+        ]}
+        rowKey={(row) => String(row.index)}
+        onOpen={setOpen}
+        truncationNote={hiddenCount > 0 && t('importMany.more', { number: hiddenCount })}
+      />
+      {open && (
+        <SidePanel title={open.name} onClose={() => setOpen(null)}>
+          <Caption long>{open.file}</Caption>
+          {open.about && <EntryDetails about={open.about} />}
+          <LongText>{noteText(open.note, t)}</LongText>
+        </SidePanel>
+      )}
+    </>
+  );
 }
 
 const PART_BYTES = 4 * 1024 * 1024;

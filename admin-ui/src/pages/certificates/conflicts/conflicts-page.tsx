@@ -1,19 +1,26 @@
-/** Key conflicts. Each newly received key is shown next to the one in use, so that the operator can decide between them. */
-import { Button, Group, SimpleGrid, Stack, Text } from '@mantine/core';
+/** Everything that awaits a trust decision: newly received keys, which open next to the one in use, and unknown CAs. */
+
+import { Group, SimpleGrid, Stack, Text } from '@mantine/core';
 import { IconCircleCheck } from '@tabler/icons-react';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { CertificateRow, Conflict } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
+import { AddressLink } from '../../../components/address-link.tsx';
+import { DangerButton, RowButton } from '../../../components/buttons.tsx';
+import { dateColumn } from '../../../components/columns.tsx';
 import { EmptyList, PageHeader } from '../../../components/layout.tsx';
 import { ButtonLink, certificateLink, TextLink } from '../../../components/links.tsx';
-import { PagedList } from '../../../components/lists.tsx';
-import { BodyText, Caption, ItemTitle, LongText } from '../../../components/text.tsx';
+import { PagedTable } from '../../../components/lists.tsx';
+import { SidePanel } from '../../../components/side-panel.tsx';
+import { BodyText, Caption, LongText } from '../../../components/text.tsx';
 import { formatFingerprint, formatValidity, shortName } from '../certificate-text.ts';
 import { type Decision, DecisionDialog } from '../decision-dialog.tsx';
-import { PendingCasNotice } from '../trust-notices.tsx';
+import { BulkTrustButton } from '../trust-button.tsx';
+import { OtherPendingNotices } from '../trust-notices.tsx';
+import { UndecidedCard } from '../trusted/undecided-card.tsx';
 
 interface PendingDecision {
   readonly conflict: Conflict;
@@ -24,6 +31,20 @@ export function ConflictsPage() {
   const { t } = useTranslation();
   const can = useCan();
   const [deciding, setDeciding] = useState<PendingDecision | null>(null);
+  const [open, setOpen] = useState<Conflict | null>(null);
+  const canDecide = can('certificates.setTrust');
+  const buttons = (conflict: Conflict) => {
+    const decide = (decision: Decision): void => {
+      setOpen(null);
+      setDeciding({ conflict, decision });
+    };
+    return (
+      <>
+        <RowButton onClick={() => decide('trusted')}>{t('conflicts.use')}</RowButton>
+        <DangerButton onClick={() => decide('distrusted')}>{t('conflicts.refuse')}</DangerButton>
+      </>
+    );
+  };
   return (
     <>
       <PageHeader
@@ -38,23 +59,67 @@ export function ConflictsPage() {
         }
       />
       <Stack gap="md">
-        <PendingCasNotice />
-        <PagedList
+        <OtherPendingNotices />
+        <PagedTable<Conflict>
           title={t('conflicts.list')}
+          name={t('conflicts.list')}
           placeholder={t('conflicts.placeholder')}
           queryKey={['certificates', 'conflicts']}
           fetchPage={(request) => api.certificates.conflicts.query(request)}
           columns={[
-            { label: t('list.address'), value: (row) => row.address, order: 'address' },
-            { label: t('conflicts.inUse'), value: (row) => row.inUse?.fingerprint ?? null },
-            { label: t('conflicts.came'), value: (row) => row.came.fingerprint },
+            { label: t('list.address'), value: (row: Conflict) => row.address, order: 'address' },
+            {
+              label: t('certificate.technology'),
+              value: ({ came }) => t(`certificateType.${came.technology}`),
+            },
+            { label: t('certificate.origin'), value: ({ came }) => originOf(came, t) },
+            dateColumn(t('certificate.until'), ({ came }) => came.notAfterMs),
+            {
+              label: t('conflicts.inUse'),
+              value: (row) => row.inUse?.fingerprint ?? null,
+              render: ({ inUse }) => (inUse ? fingerprintStart(inUse) : '–'),
+              fit: 'nowrap',
+            },
+            {
+              label: t('conflicts.came'),
+              value: (row) => row.came.fingerprint,
+              render: ({ came }) => fingerprintStart(came),
+              fit: 'nowrap',
+            },
           ]}
-          renderRow={(conflict: Conflict) => (
-            <ConflictItem key={conflict.came.id} conflict={conflict} onDecide={setDeciding} />
-          )}
+          rowKey={keyOf}
+          onOpen={setOpen}
+          openKey={open ? keyOf(open) : undefined}
+          {...(canDecide && { rowActions: buttons })}
+          bulkActions={
+            canDecide &&
+            ((rows, clear) =>
+              (['trusted', 'distrusted'] as const).map((trust) => (
+                <BulkTrustButton
+                  key={trust}
+                  trust={trust}
+                  items={[
+                    ...new Map(rows.map(({ address, came: { id } }) => [id, { id, name: address }])).values(),
+                  ]}
+                  procedure={api.certificates.setTrust}
+                  onDone={clear}
+                />
+              )))
+          }
           empty={<EmptyList icon={IconCircleCheck} topic="conflicts.none" />}
         />
+        {can('authorities.undecided') && <UndecidedCard />}
       </Stack>
+      {open && (
+        <SidePanel title={open.address} onClose={() => setOpen(null)}>
+          <AddressLink address={open.address} />
+          <SimpleGrid cols={{ base: 1, sm: 2 }}>
+            <ComparedKey title={t('conflicts.inUse')} row={open.inUse} />
+            <ComparedKey title={t('conflicts.came')} row={open.came} />
+          </SimpleGrid>
+          {canDecide && <Group gap="xs">{buttons(open)}</Group>}
+        </SidePanel>
+      )}
       {deciding && (
         <DecisionDialog
           certificate={deciding.conflict.came}
@@ -66,30 +131,12 @@ export function ConflictsPage() {
   );
 }
 
-function ConflictItem({ conflict, onDecide }: { conflict: Conflict; onDecide(one: PendingDecision): void }) {
-  const { t } = useTranslation();
-  const can = useCan();
-  const { address, came: received, inUse } = conflict;
-  return (
-    <section className="sg-row" aria-label={address}>
-      <ItemTitle>{address}</ItemTitle>
-      <SimpleGrid cols={{ base: 1, sm: 2 }} my="sm">
-        <ComparedKey title={t('conflicts.inUse')} row={inUse} />
-        <ComparedKey title={t('conflicts.came')} row={received} />
-      </SimpleGrid>
-      {can('certificates.setTrust') && (
-        <Group gap="xs">
-          <Button size="compact-sm" onClick={() => onDecide({ conflict, decision: 'trusted' })}>
-            {t('conflicts.use')}
-          </Button>
-          <RowButton onClick={() => onDecide({ conflict, decision: 'distrusted' })}>
-            {t('conflicts.refuse')}
-          </RowButton>
-        </Group>
-      )}
-    </section>
-  );
-}
+const keyOf = ({ address, came }: Conflict): string => `${address} ${came.id}`;
+const fingerprintStart = (row: CertificateRow) => (
+  <code>{formatFingerprint(row.fingerprint.slice(0, 8))}…</code>
+);
+const originOf = (row: CertificateRow, t: TFunction): string =>
+  t(`origin.${row.isAutocrypt ? 'autocrypt' : row.origin}`);
 
 /** One side of the comparison: the key's distinguishing details, and its fingerprint for verification by telephone. */
 function ComparedKey({ title, row }: { title: string; row: CertificateRow | null }) {
@@ -111,7 +158,7 @@ function ComparedKey({ title, row }: { title: string; row: CertificateRow | null
           </LongText>
           <BodyText>{formatValidity(row.notBeforeMs, row.notAfterMs, t)}</BodyText>
           <BodyText>
-            {t('certificate.origin')}: {t(`origin.${row.isAutocrypt ? 'autocrypt' : row.origin}`)}
+            {t('certificate.origin')}: {originOf(row, t)}
           </BodyText>
           <Text size="xs" className="sg-long">
             <code>{formatFingerprint(row.fingerprint)}</code>

@@ -1,4 +1,5 @@
 /** Domain key discovery: its settings, the domains that it has found, and our own. */
+
 import { Group, Stack, Switch, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -6,23 +7,27 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { DiscoveryState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { DomainLink } from '../../../components/address-link.tsx';
+import { DangerButton, RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { badgeColumn } from '../../../components/columns.tsx';
 import { dialogTexts, ReasonButton, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
 import { Card, PageHeader, Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Hint, RowTitle } from '../../../components/text.tsx';
+import { SidePanel } from '../../../components/side-panel.tsx';
+import { Hint } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { splitList, useForm } from '../../../components/use-form.ts';
+import { discoveryQuery } from '../trust-queries.ts';
 import { PublishedCard } from './published-card.tsx';
-import { DISCOVERY, Findings, SigningKey, StatementKeys } from './statement.tsx';
+import { DISCOVERY, Findings, keysColumn, SigningKey, StatementKeys } from './statement.tsx';
 
 export function DiscoveryPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({ queryKey: DISCOVERY, queryFn: () => api.discovery.state.query() });
+  const query = useQuery(discoveryQuery);
   return (
     <>
       <PageHeader title={t('discovery.title')} lead={t('discovery.lead')} />
@@ -32,13 +37,7 @@ export function DiscoveryPage() {
             <SettingsCard key={JSON.stringify(state.settings)} settings={state.settings} />
             <Surface title={t('discovery.discovered')} flush>
               {state.settings.enabled && can('discovery.lookUp') && <LookUpForm />}
-              <RowList
-                name={t('discovery.discovered')}
-                rows={state.discovered.toSorted((a, b) => Number(!a.pending) - Number(!b.pending))}
-                columns={[{ label: t('list.name'), value: ({ domain }) => domain }]}
-                renderRow={(row) => <DiscoveredDomain key={row.domain} row={row} />}
-                empty={<Hint className="sg-row">{t('discovery.none')}</Hint>}
-              />
+              <DiscoveredTable rows={state.discovered} />
             </Surface>
             <PublishedCard state={state} />
           </Stack>
@@ -115,34 +114,85 @@ function LookUpForm() {
 
 type Step = 'approve' | 'reject' | 'forget';
 
-function DiscoveredDomain({ row }: { row: DiscoveryState['discovered'][number] }) {
+type Discovered = DiscoveryState['discovered'][number];
+
+const stateOf = ({ pending, isCovered, keys }: Discovered) => {
+  if (pending) return { text: 'discovery.pending', tone: 'warn' } as const;
+  if (!isCovered) return { text: 'discovery.excluded', tone: 'none' } as const;
+  const isUsable = keys.some(({ problem }) => !problem);
+  return isUsable
+    ? ({ text: 'certificateState.usable', tone: 'good' } as const)
+    : ({ text: 'certificateState.notUsable', tone: 'none' } as const);
+};
+
+function DiscoveredTable({ rows }: { rows: readonly Discovered[] }) {
+  const { t } = useTranslation();
+  const [openKey, setOpenKey] = useState<string>();
+  const open = rows.find(({ domain }) => domain === openKey);
+  return (
+    <>
+      <DataTable<Discovered>
+        bare
+        name={t('discovery.discovered')}
+        rows={rows.toSorted((a, b) => Number(!a.pending) - Number(!b.pending))}
+        columns={[
+          { label: t('list.domain'), value: (row) => row.domain },
+          { label: t('certificate.origin'), value: (row) => row.via.toUpperCase(), filter: true },
+          keysColumn(t, (row) => row),
+          badgeColumn(
+            t('list.state'),
+            (row) => t(stateOf(row).text),
+            (row) => stateOf(row).tone,
+          ),
+        ]}
+        rowKey={(row) => row.domain}
+        onOpen={(row) => setOpenKey(row.domain)}
+        openKey={openKey}
+        rowActions={(row) => <ReviewButtons row={row} />}
+        empty={
+          <Hint px="md" pb="md">
+            {t('discovery.none')}
+          </Hint>
+        }
+      />
+      {open && (
+        <SidePanel title={open.domain} onClose={() => setOpenKey(undefined)}>
+          <DomainLink domain={open.domain} />
+          {!open.isCovered && <Hint>{t('discovery.notCovered')}</Hint>}
+          <StatementKeys statement={open} />
+          <SigningKey value={open.signingKey} />
+          {open.pending && (
+            <Notice tone="warn" title={t('discovery.pending')}>
+              <StatementKeys statement={open.pending} />
+              <SigningKey value={open.pending.signingKey} />
+            </Notice>
+          )}
+          <Group gap="xs">
+            <ReviewButtons row={open} />
+          </Group>
+        </SidePanel>
+      )}
+    </>
+  );
+}
+
+function ReviewButtons({ row: { domain, pending } }: { row: Discovered }) {
   const { t } = useTranslation();
   const can = useCan();
-  const { domain, via, isCovered, pending } = row;
   // The dialog keeps the key that it was opened for, even if the list is refreshed meanwhile.
   const [open, setOpen] = useState<{ step: Step; signingKey: string } | null>(null);
   const steps: Step[] = pending ? ['approve', 'reject', 'forget'] : ['forget'];
   return (
-    <Stack className="sg-row" gap="xs">
-      <RowTitle long>
-        {domain} · {via.toUpperCase()}
-      </RowTitle>
-      {!isCovered && <Hint>{t('discovery.notCovered')}</Hint>}
-      <StatementKeys statement={row} />
-      {pending && (
-        <Notice tone="warn" title={t('discovery.pending')}>
-          <StatementKeys statement={pending} />
-        </Notice>
-      )}
-      {can('discovery.review') && (
-        <Group gap="xs">
-          {steps.map((step) => (
-            <RowButton key={step} onClick={() => setOpen({ step, signingKey: pending?.signingKey ?? '' })}>
+    <>
+      {can('discovery.review') &&
+        steps.map((step) => {
+          const Button = step === 'approve' ? RowButton : DangerButton;
+          return (
+            <Button key={step} onClick={() => setOpen({ step, signingKey: pending?.signingKey ?? '' })}>
               {t(`discovery.${step}.action`)}
-            </RowButton>
-          ))}
-        </Group>
-      )}
+            </Button>
+          );
+        })}
       {open && (
         <ReasonDialog
           {...dialogTexts(t, `discovery.${open.step}`, { domain })}
@@ -152,12 +202,13 @@ function DiscoveredDomain({ row }: { row: DiscoveryState['discovered'][number] }
               ? api.discovery.forget.mutate({ domain, reason })
               : api.discovery.review.mutate({ domain, signingKey, approve: step === 'approve', reason });
           }}
+          dangerous={open.step !== 'approve'}
           onClose={() => setOpen(null)}
           invalidates={[DISCOVERY]}
         >
           {open.step !== 'forget' && <SigningKey value={open.signingKey} />}
         </ReasonDialog>
       )}
-    </Stack>
+    </>
   );
 }

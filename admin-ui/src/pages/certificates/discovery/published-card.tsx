@@ -1,19 +1,24 @@
 /** Our domains: publishing their keys, the DNS records for that, and withdrawal. */
+
 import { Group, Stack } from '@mantine/core';
+import type { UseMutationResult } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { DiscoveryState } from '../../../api/types.ts';
+import type { DiscoveryFindings, DiscoveryState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { actionProps, CopyTextButton, RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { DomainLink } from '../../../components/address-link.tsx';
+import { CopyTextButton, DangerButton, RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { badgeColumn } from '../../../components/columns.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
 import { saveBlob } from '../../../components/files.ts';
 import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/layout.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { BodyText, Hint, LongText, MonoText, RowTitle } from '../../../components/text.tsx';
+import { BodyText, LongText, MonoText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
-import { DISCOVERY, Findings, StatementKeys } from './statement.tsx';
+import { DISCOVERY, Findings, keysColumn, SigningKey } from './statement.tsx';
 
 type Publication = DiscoveryState['published'][number];
 type Step = 'publish' | 'replace' | 'withdraw';
@@ -21,31 +26,54 @@ type Step = 'publish' | 'replace' | 'withdraw';
 export function PublishedCard({ state }: { state: DiscoveryState }) {
   const { t } = useTranslation();
   const { published, unpublished, hasKeyServer } = state;
+  const check = useAction((domain: string) => api.discovery.check.mutate({ domain }));
+  const rows = [...published.map(({ domain }) => domain), ...unpublished]
+    .sort()
+    .map((domain) => ({ domain, publication: published.find((one) => one.domain === domain) }));
   return (
     <Surface title={t('discovery.ours')} flush>
-      {[...published.map(({ domain }) => domain), ...unpublished].sort().map((domain) => (
-        <OwnDomain
-          key={domain}
-          {...{ domain, hasKeyServer }}
-          publication={published.find((one) => one.domain === domain)}
-        />
-      ))}
+      <DataTable<(typeof rows)[number]>
+        bare
+        name={t('discovery.ours')}
+        rows={rows}
+        columns={[
+          {
+            label: t('list.domain'),
+            value: (row) => row.domain,
+            render: (row) => <DomainLink domain={row.domain} />,
+          },
+          keysColumn(t, (row) => row.publication),
+          badgeColumn(
+            t('list.state'),
+            (row) => t(row.publication?.keys.length ? 'discovery.published' : 'discovery.unpublished'),
+            (row) => (row.publication?.keys.length ? 'calm' : 'none'),
+          ),
+        ]}
+        rowKey={(row) => row.domain}
+        rowActions={(row) => <DomainActions {...row} {...{ hasKeyServer, check }} />}
+      />
+      {(check.isSuccess || check.isError) && (
+        <Stack gap={4} p="md">
+          <RowTitle long>{check.variables}</RowTitle>
+          <Findings action={check} />
+        </Stack>
+      )}
     </Surface>
   );
 }
 
-interface OwnDomainProps {
+interface DomainActionsProps {
   readonly domain: string;
   readonly publication: Publication | undefined;
   readonly hasKeyServer: boolean;
+  readonly check: UseMutationResult<DiscoveryFindings, Error, string>;
 }
 
-function OwnDomain({ domain, publication, hasKeyServer }: OwnDomainProps) {
+function DomainActions({ domain, publication, hasKeyServer, check }: DomainActionsProps) {
   const { t } = useTranslation();
   const can = useCan();
   const [step, setStep] = useState<Step | null>(null);
   const [showsRecords, setShowsRecords] = useState(false);
-  const check = useAction(() => api.discovery.check.mutate({ domain }));
   const steps: Step[] = publication?.keys.length ? ['replace', 'withdraw'] : ['publish'];
   const confirm = async (reason: string): Promise<void> => {
     if (step === 'withdraw') await api.discovery.withdraw.mutate({ domain, reason });
@@ -53,26 +81,33 @@ function OwnDomain({ domain, publication, hasKeyServer }: OwnDomainProps) {
     check.reset();
   };
   return (
-    <Stack className="sg-row" gap="xs">
-      <RowTitle long>{domain}</RowTitle>
-      {publication ? <StatementKeys statement={publication} /> : <Hint>{t('discovery.unpublished')}</Hint>}
-      <Group gap="xs">
-        {publication && <RowButton onClick={() => setShowsRecords(true)}>{t('discovery.records')}</RowButton>}
-        {publication && can('discovery.check') && (
-          <RowButton {...actionProps(check)}>{t('discovery.check')}</RowButton>
-        )}
-        {can('discovery.publish') &&
-          steps.map((one) => (
+    <>
+      {publication && <RowButton onClick={() => setShowsRecords(true)}>{t('discovery.records')}</RowButton>}
+      {publication && can('discovery.check') && (
+        <RowButton
+          loading={check.isPending && check.variables === domain}
+          onClick={() => check.mutate(domain)}
+        >
+          {t('discovery.check')}
+        </RowButton>
+      )}
+      {can('discovery.publish') &&
+        steps.map((one) =>
+          one === 'withdraw' ? (
+            <DangerButton key={one} onClick={() => setStep(one)}>
+              {t('discovery.withdraw.action')}
+            </DangerButton>
+          ) : (
             <RowButton key={one} onClick={() => setStep(one)}>
               {t(`discovery.${one}.action`)}
             </RowButton>
-          ))}
-      </Group>
-      <Findings action={check} />
+          ),
+        )}
       {step && (
         <ReasonDialog
           needsReason={false}
           {...dialogTexts(t, `discovery.${step}`, { domain })}
+          dangerous={step === 'withdraw'}
           onConfirm={confirm}
           onClose={() => setStep(null)}
           onDone={() => setShowsRecords(true)}
@@ -87,6 +122,7 @@ function OwnDomain({ domain, publication, hasKeyServer }: OwnDomainProps) {
           size="lg"
         >
           <Stack gap="sm">
+            <SigningKey value={publication.signingKey} />
             <LongText>{t('discovery.httpsHelp', { url: publication.url })}</LongText>
             {!hasKeyServer && <Notice tone="warn">{t('discovery.noKeyServer')}</Notice>}
             <MonoText>{publication.httpsRecord}</MonoText>
@@ -108,6 +144,6 @@ function OwnDomain({ domain, publication, hasKeyServer }: OwnDomainProps) {
           </Stack>
         </Dialog>
       )}
-    </Stack>
+    </>
   );
 }

@@ -1,32 +1,52 @@
 /** What both lists of domain key discovery show: a domain's keys, and the result of looking it up. */
+import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import type { DiscoveryFindings, DiscoveryState } from '../../../api/types.ts';
 import { formatDate } from '../../../components/format.tsx';
+import type { Column } from '../../../components/list-view.ts';
 import { ErrorNotice } from '../../../components/notice.tsx';
-import { BodyText, Caption, LongText, StatusBadge } from '../../../components/text.tsx';
+import { Caption, LongText, StatusBadge } from '../../../components/text.tsx';
 import { formatFingerprint } from '../certificate-text.ts';
+import { discoveryQuery } from '../trust-queries.ts';
 
-export const DISCOVERY = ['discovery'];
+export const DISCOVERY = discoveryQuery.queryKey;
 
 type Statement = NonNullable<DiscoveryState['discovered'][number]['pending']>;
 
-export function StatementKeys({ statement: { keys, signingKey } }: { statement: Statement }) {
+export function StatementKeys({ statement: { keys } }: { statement: Pick<Statement, 'keys'> }) {
   const { t } = useTranslation();
   return (
     <div>
-      {keys.length === 0 && <BodyText>{t('discovery.withdrawn')}</BodyText>}
+      {keys.length === 0 && t('discovery.withdrawn')}
       {keys.map(({ id, technology, expiresAtMs, problem }) => (
-        <BodyText key={id}>
+        <div key={id}>
           {t(expiresAtMs === null ? 'domainKeys.noEnd' : 'domainKeys.until', {
             technology: t(`technology.${technology}`),
             day: formatDate(expiresAtMs ?? 0),
           })}{' '}
           {problem && <StatusBadge tone="bad">{t(`discovery.problem.${problem}`)}</StatusBadge>}
-        </BodyText>
+        </div>
       ))}
-      <SigningKey value={signingKey} />
     </div>
   );
+}
+
+/** The column of a domain's keys. */
+export function keysColumn<Row>(
+  t: TFunction,
+  statementOf: (row: Row) => Pick<Statement, 'keys'> | undefined,
+): Column<Row> {
+  return {
+    label: t('discovery.keys'),
+    value: (row) =>
+      statementOf(row)
+        ?.keys.map(({ technology }) => t(`technology.${technology}`))
+        .join(', ') ?? null,
+    render(row) {
+      const statement = statementOf(row);
+      return statement && <StatementKeys statement={statement} />;
+    },
+  };
 }
 
 /** Shown in groups, because partners compare it over the telephone. */

@@ -1,19 +1,25 @@
-/** Upcoming expiries, showing which items renew automatically and which need action. */
+/** Upcoming expiries, first those that need an operator. Those that the gateway renews are folded away. */
 
 import { Button, Group, SegmentedControl, Switch } from '@mantine/core';
-import { IconCalendarCheck } from '@tabler/icons-react';
+import { IconCalendarCheck, IconChevronDown, IconChevronRight } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { viewedNowMs } from '../../../api/past.ts';
 import type { ExpiringRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { SubtleButton } from '../../../components/buttons.tsx';
+import { dateColumn, ExpiryBadge } from '../../../components/columns.tsx';
 import { EmptyList, PageHeader } from '../../../components/layout.tsx';
-import { PagedList } from '../../../components/lists.tsx';
+import { certificateLink, TextLink } from '../../../components/links.tsx';
+import type { Column } from '../../../components/list-view.ts';
+import { PagedTable } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { shortName } from '../certificate-text.ts';
 import { ImportDialog } from '../import-dialog.tsx';
-import { ExpiringItem } from './expiring-row.tsx';
+import { RemedyButton } from './remedy-button.tsx';
 
 const DAYS = ['30', '90', '365'] as const;
 const OWNERS = ['all', 'ours', 'partners'] as const;
@@ -24,6 +30,28 @@ export function ExpiringPage() {
   const [importing, setImporting] = useState(false);
   const [days, setDays] = useState('90');
   const [whose, setWhose] = useState<(typeof OWNERS)[number]>('all');
+  const [showsAutomatic, setShowsAutomatic] = useState(false);
+  const tableOf = (renewal: 'manual' | 'automatic') => ({
+    name: t(`ending.${renewal}`),
+    placeholder: t('ending.placeholder'),
+    queryKey: ['certificates', 'endings', renewal, days, whose],
+    fetchPage: (request: object) =>
+      api.certificates.endings.query({ ...request, days: Number(days), whose, renewal }),
+    rowKey: ({ what, id, name, endsAtMs }: ExpiringRow) => `${what} ${id} ${name} ${endsAtMs}`,
+    empty: <EmptyList icon={IconCalendarCheck} topic="ending.none" />,
+  });
+  const columns: Column<ExpiringRow>[] = [
+    {
+      label: t('list.name'),
+      value: (row) => row.name,
+      order: 'name',
+      width: '22%',
+      render: ({ id, name }) =>
+        id === null ? shortName(name) : <TextLink {...certificateLink(id)}>{shortName(name)}</TextLink>,
+    },
+    { label: t('certificate.technology'), value: (row) => t(`ending.what.${row.what}.name`), order: 'what' },
+    { ...dateColumn<ExpiringRow>(t('certificate.until'), (row) => row.endsAtMs), order: 'endsAtMs' },
+  ];
   return (
     <>
       <PageHeader
@@ -50,24 +78,43 @@ export function ExpiringPage() {
           data={OWNERS.map((value) => ({ value, label: t(`ending.whose.${value}`) }))}
         />
       </Group>
-      <OwnerNotices />
-      <PagedList
-        key={`${days} ${whose}`}
-        title={t('ending.list')}
-        placeholder={t('ending.placeholder')}
-        queryKey={['certificates', 'endings', days, whose]}
-        fetchPage={(request) => api.certificates.endings.query({ ...request, days: Number(days), whose })}
+      <PagedTable
+        {...tableOf('manual')}
+        title={t('ending.manual')}
         columns={[
-          { label: t('list.name'), value: (row) => row.name, order: 'name' },
-          { label: t('list.what'), value: (row) => t(`ending.what.${row.what}.name`) },
-          { label: t('list.until'), value: (row) => row.endsAtMs, isTime: true, order: 'endsAtMs' },
+          ...columns,
+          {
+            label: t('list.state'),
+            value: (row) => t(row.endsAtMs < viewedNowMs() ? 'expiry.expired' : 'certificateState.expiring'),
+            render: (row) => <ExpiryBadge atMs={row.endsAtMs} />,
+          },
+          { label: t('ending.todo'), value: (row) => t(adviceOf(row)), width: '32%' },
         ]}
-        renderRow={(row: ExpiringRow) => <ExpiringItem key={`${row.what} ${row.id} ${row.name}`} row={row} />}
-        empty={<EmptyList icon={IconCalendarCheck} topic="ending.none" />}
+        rowActions={(row) => <RemedyButton row={row} onImport={() => setImporting(true)} />}
       />
+      <Group>
+        <SubtleButton
+          aria-expanded={showsAutomatic}
+          leftSection={
+            showsAutomatic ? (
+              <IconChevronDown size={16} aria-hidden />
+            ) : (
+              <IconChevronRight size={16} aria-hidden />
+            )
+          }
+          onClick={() => setShowsAutomatic(!showsAutomatic)}
+        >
+          {t('ending.automatic')}
+        </SubtleButton>
+      </Group>
+      {showsAutomatic && <PagedTable {...tableOf('automatic')} columns={columns} />}
+      <OwnerNotices />
     </>
   );
 }
+
+const adviceOf = ({ what, isImported }: ExpiringRow): string =>
+  isImported ? 'ending.extend' : `ending.what.${what}.next`;
 
 const KEY = ['certificates', 'owner-notices'];
 
@@ -78,7 +125,7 @@ function OwnerNotices() {
   const query = useQuery({ queryKey: KEY, queryFn: () => api.certificates.ownerNotices.query() });
   const setEnabled = (wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted });
   const choose = useAction(setEnabled, { invalidates: [KEY] });
-  if (!query.data) return null;
+  if (!query.data) return <ErrorNotice error={query.error} />;
   return (
     <>
       <Switch

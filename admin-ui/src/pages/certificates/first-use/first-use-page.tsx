@@ -1,22 +1,23 @@
 /** Trust on first use: the domains that it applies to, and the keys that it has accepted. */
-import { Group, Select, Stack, TextInput } from '@mantine/core';
+
+import { Select, Stack, TextInput } from '@mantine/core';
 import { IconCertificate } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
-import { Link } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { viewedNowMs } from '../../../api/past.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { AddressLink, DomainLink } from '../../../components/address-link.tsx';
 import { AddButton, RowButton } from '../../../components/buttons.tsx';
+import { badgeColumn } from '../../../components/columns.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatDate } from '../../../components/format.tsx';
 import { EmptyList, PageHeader } from '../../../components/layout.tsx';
-import { certificateLink } from '../../../components/links.tsx';
-import { ListCard, PagedList } from '../../../components/lists.tsx';
+import { certificateLink, TextLink } from '../../../components/links.tsx';
+import { DataTable, PagedTable } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { CertificateState } from '../list/certificate-state.tsx';
+import { CertificateState, stateOf as keyStateOf } from '../list/certificate-state.tsx';
 
 const ALL = '*';
 const CHOICES = { on: true, off: false, default: null } as const;
@@ -53,47 +54,54 @@ export function FirstUsePage() {
       <Stack gap="lg">
         <QueryResult query={query}>
           {(settings) => (
-            <ListCard
+            <DataTable
               title={t('firstUse.domains')}
+              name={t('firstUse.domains')}
               rows={settings}
               columns={[
-                { label: t('firstUse.domain'), value: nameOf },
-                { label: t('list.state'), value: stateOf },
+                {
+                  label: t('firstUse.domain'),
+                  value: nameOf,
+                  render: (row) => (row.domain === ALL ? nameOf(row) : <DomainLink domain={row.domain} />),
+                },
+                badgeColumn(t('list.state'), stateOf, ({ enabled }) => (enabled ? 'calm' : 'none')),
               ]}
-              renderRow={(setting) => (
-                <Group key={setting.domain} className="sg-row" justify="space-between" gap="xs">
-                  <RowTitle long>{nameOf(setting)}</RowTitle>
-                  <Group gap="xs">
-                    <StatusBadge tone={setting.enabled ? 'calm' : 'none'}>{stateOf(setting)}</StatusBadge>
-                    {canChoose && (
-                      <RowButton onClick={() => setEditing(setting)}>{t('firstUse.change')}</RowButton>
-                    )}
-                  </Group>
-                </Group>
-              )}
+              rowKey={(row) => row.domain}
+              rowActions={(row) =>
+                canChoose && <RowButton onClick={() => setEditing(row)}>{t('firstUse.change')}</RowButton>
+              }
             />
           )}
         </QueryResult>
-        <PagedList
+        <PagedTable
+          name={t('firstUse.keys')}
           title={t('firstUse.keys')}
           placeholder={t('list.address')}
           queryKey={['certificates', 'first-use-keys']}
           fetchPage={(request) => api.certificates.firstUseKeys.query(request)}
           columns={[
-            { label: t('list.address'), value: (row) => row.address, order: 'address' },
-            { label: t('list.id'), value: (row) => row.key.id },
+            {
+              label: t('list.address'),
+              value: (row) => row.address,
+              order: 'address',
+              render: (row) => <AddressLink address={row.address} />,
+            },
+            {
+              label: t('certificate.technology'),
+              value: ({ key }) => t(`certificateType.${key.technology}`),
+              render: ({ key }) => (
+                <TextLink {...certificateLink(key.id)}>{t(`certificateType.${key.technology}`)}</TextLink>
+              ),
+            },
+            { label: t('list.since'), value: (row) => row.sinceMs, isTime: true, order: 'sinceMs' },
+            {
+              label: t('list.state'),
+              value: ({ key }) => t(`certificateState.${keyStateOf(key, viewedNowMs())}`),
+              render: ({ key }) => <CertificateState row={key} />,
+            },
+            { label: t('list.id'), value: (row) => row.key.id, hidden: true },
           ]}
-          renderRow={({ address, sinceMs, key }) => (
-            <Link key={address} {...certificateLink(key.id)} className="sg-row-link">
-              <Group justify="space-between" gap="xs">
-                <RowTitle long>{address}</RowTitle>
-                <CertificateState row={key} />
-              </Group>
-              <Caption>
-                {t(`technology.${key.technology}`)} · {formatDate(sinceMs)}
-              </Caption>
-            </Link>
-          )}
+          rowKey={(row) => row.address}
           empty={<EmptyList icon={IconCertificate} topic="firstUse.none" />}
         />
       </Stack>

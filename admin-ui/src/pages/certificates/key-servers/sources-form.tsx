@@ -1,4 +1,5 @@
 /** The ordered list of key servers and the search limits, which are saved together with a reason. */
+
 import { Button, Group, Menu, PasswordInput, TextInput } from '@mantine/core';
 import { IconArrowUp, IconPencil, IconPlus, IconTrash, IconWorldSearch } from '@tabler/icons-react';
 import { useState } from 'react';
@@ -17,9 +18,9 @@ import {
 } from '../../../components/fields.tsx';
 import { FormDialog, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Card, EmptyList, Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
-import { BodyText, Caption, RowTitle } from '../../../components/text.tsx';
+import { BodyText, Caption } from '../../../components/text.tsx';
 import { type Form, splitList, useForm } from '../../../components/use-form.ts';
 
 export const KEY_SEARCH = ['keySearch'];
@@ -69,28 +70,56 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
   return (
     <>
       <Surface title={t('keyServers.order')} aside={canEdit && sources.length > 0 ? add : undefined} flush>
-        <RowList
+        <DataTable
+          bare
+          ordered
           name={t('keyServers.title')}
           rows={[...sources.entries()]}
           columns={[
-            { label: t('list.order'), value: ([at]) => at + 1 },
+            { label: t('keyServers.column.position'), value: ([at]) => at + 1 },
             { label: t('list.name'), value: ([, source]) => source.name },
             {
-              label: t('list.what'),
+              label: t('certificate.technology'),
               value: ([, source]) => t(`keyServers.kind.${source.kind}.name`),
               filter: true,
             },
             { label: t('list.address'), value: ([, source]) => ('server' in source ? source.server : null) },
+            {
+              label: t('keyServers.column.addresses'),
+              value: ([, { addresses }]) =>
+                addresses.length > 0
+                  ? t('keyServers.for', { addresses: addresses.join(', ') })
+                  : t('keyServers.forAll'),
+            },
+            {
+              label: t('certificate.trust'),
+              value: ([, { vouches }]) => t(vouches ? 'keyServers.believed' : 'keyServers.checked'),
+            },
           ]}
-          renderRow={([at, source]) => (
-            <SourceItem
-              key={source.name}
-              source={source}
-              onEdit={canEdit ? () => setEditing({ at, source }) : null}
-              onUp={canEdit && at > 0 ? () => move(at, at - 1) : null}
-              onRemove={canEdit ? () => setSources(sources.filter((_, i) => i !== at)) : null}
-            />
-          )}
+          rowKey={([, { name }]) => name}
+          rowActions={([at, source]) =>
+            canEdit && (
+              <>
+                {at > 0 && (
+                  <IconButton
+                    icon={IconArrowUp}
+                    label={t('keyServers.up', { name: source.name })}
+                    onClick={() => move(at, at - 1)}
+                  />
+                )}
+                <IconButton
+                  icon={IconPencil}
+                  label={t('keyServers.edit', { name: source.name })}
+                  onClick={() => setEditing({ at, source })}
+                />
+                <IconButton
+                  icon={IconTrash}
+                  label={t('keyServers.remove', { name: source.name })}
+                  onClick={() => setSources(sources.filter((_, i) => i !== at))}
+                />
+              </>
+            )
+          }
           empty={
             <EmptyList icon={IconWorldSearch} topic="keyServers.none" action={canEdit ? add : undefined} />
           }
@@ -146,46 +175,6 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
         invalidates={[KEY_SEARCH]}
       />
     </>
-  );
-}
-
-interface SourceItemProps {
-  readonly source: KeySource;
-  /** Null if the action is unavailable or not permitted. */
-  readonly onEdit: (() => void) | null;
-  readonly onUp: (() => void) | null;
-  readonly onRemove: (() => void) | null;
-}
-
-/** One key server: its kind, the addresses it is queried for, and whether its results are trusted. */
-function SourceItem({ source, onEdit, onUp, onRemove }: SourceItemProps) {
-  const { t } = useTranslation();
-  const { name, kind, addresses, vouches: isTrusted } = source;
-  const facts = [
-    t(`keyServers.kind.${kind}.name`),
-    'server' in source ? source.server : '',
-    addresses.length > 0 ? t('keyServers.for', { addresses: addresses.join(', ') }) : t('keyServers.forAll'),
-    t(isTrusted ? 'keyServers.believed' : 'keyServers.checked'),
-  ];
-  const actions = [
-    { act: onUp, icon: IconArrowUp, label: t('keyServers.up', { name }) },
-    { act: onEdit, icon: IconPencil, label: t('keyServers.edit', { name }) },
-    { act: onRemove, icon: IconTrash, label: t('keyServers.remove', { name }) },
-  ];
-  return (
-    <Group className="sg-row" justify="space-between" wrap="nowrap" gap="sm">
-      <div style={{ minWidth: 0 }}>
-        <RowTitle truncate>{name}</RowTitle>
-        <Caption long>{facts.filter((text) => text !== '' && text !== name).join(' · ')}</Caption>
-      </div>
-      <Group gap={4} wrap="nowrap">
-        {actions.map(({ act, icon: Icon, label }) =>
-          act === null ? null : (
-            <IconButton key={label} icon={Icon} label={label} title={label} onClick={act} />
-          ),
-        )}
-      </Group>
-    </Group>
   );
 }
 

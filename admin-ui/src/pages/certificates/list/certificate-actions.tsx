@@ -41,7 +41,9 @@ export function CertificateActions({ certificate }: { certificate: CertificateDe
         <SecondaryButton onClick={() => setDecision('renew')}>{t('decision.renew.action')}</SecondaryButton>
       )}
       {can('certificates.revoke') && !revoked && kind !== 'authority' && (
-        <SecondaryButton onClick={() => setDecision('revoke')}>{t('decision.revoke.action')}</SecondaryButton>
+        <SecondaryButton c="var(--mantine-color-error)" onClick={() => setDecision('revoke')}>
+          {t('decision.revoke.action')}
+        </SecondaryButton>
       )}
       <PrivateFileDialog
         opened={exporting}

@@ -8,10 +8,11 @@ import { api } from '../../../api/client.ts';
 import type { CertificateDetail, CertificateRow, MessageRow } from '../../../api/types.ts';
 import { HistoryLink } from '../../../auth/history-link.tsx';
 import { useCan } from '../../../auth/use-session.ts';
+import { AddressLink } from '../../../components/address-link.tsx';
 import { formatDate, formatDateTime, RelativeTime } from '../../../components/format.tsx';
 import { Card, PageHeader, Surface } from '../../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../../components/links.tsx';
-import { Notice } from '../../../components/notice.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Caption, Fact, Hint, ItemTitle, RowTitle } from '../../../components/text.tsx';
 import { formatFingerprint } from '../certificate-text.ts';
@@ -101,7 +102,16 @@ function Facts({ certificate: c }: { certificate: CertificateDetail }) {
         <DataList labelWidth={130}>
           {item('kind', t(`certificateKind.${c.kind}`))}
           {item('technology', t(`technology.${c.technology}`))}
-          {item('addresses', c.addresses.join(', ') || '–')}
+          {item(
+            'addresses',
+            c.addresses.length === 0
+              ? '–'
+              : c.addresses.map((address) => (
+                  <div key={address}>
+                    <AddressLink address={address} />
+                  </div>
+                )),
+          )}
           {item('usage', c.usage.map((use) => t(`usage.${use}`)).join(', '))}
           {item('algorithm', c.algorithm)}
         </DataList>
@@ -196,6 +206,7 @@ function LastUse({ address, technology }: LastUseProps) {
       <TextLink size="sm" className="sg-long" to="/mails" search={{ search: address }}>
         {t('certificate.mails', { address })}
       </TextLink>
+      <ErrorNotice error={query.error} />
       {last && (
         <Hint>
           {t(last.zone === 'outside' ? 'certificate.lastIn' : 'certificate.lastOut')}{' '}

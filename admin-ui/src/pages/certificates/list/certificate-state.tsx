@@ -3,6 +3,7 @@
 import { useTranslation } from 'react-i18next';
 import { viewedNowMs } from '../../../api/past.ts';
 import type { CertificateRow } from '../../../api/types.ts';
+import { ExpiryBadge, expiresSoon } from '../../../components/columns.tsx';
 import { StatusBadge } from '../../../components/text.tsx';
 
 const TONES = {
@@ -12,6 +13,7 @@ const TONES = {
   undecided: 'warn',
   notUsable: 'warn',
   usable: 'good',
+  expiring: 'warn',
   checking: 'none',
   unlessRevoked: 'calm',
   firstUse: 'calm',
@@ -21,6 +23,7 @@ export function stateOf(row: CertificateRow, nowMs: number): keyof typeof TONES 
   if (row.revoked) return 'revoked';
   if (row.notAfterMs !== null && row.notAfterMs < nowMs) return 'expired';
   if (row.trust === 'distrusted') return 'distrusted';
+  if (row.usable && expiresSoon(row.notAfterMs, nowMs)) return 'expiring';
   if (row.usable && row.isTrustedOnFirstUse) return 'firstUse';
   if (row.usable) return row.isRevocationUnknown ? 'unlessRevoked' : 'usable';
   if (row.isBeingChecked) return 'checking';
@@ -30,5 +33,6 @@ export function stateOf(row: CertificateRow, nowMs: number): keyof typeof TONES 
 export function CertificateState({ row }: { row: CertificateRow }) {
   const { t } = useTranslation();
   const state = stateOf(row, viewedNowMs());
+  if (state === 'expiring' && row.notAfterMs !== null) return <ExpiryBadge atMs={row.notAfterMs} />;
   return <StatusBadge tone={TONES[state]}>{t(`certificateState.${state}`)}</StatusBadge>;
 }

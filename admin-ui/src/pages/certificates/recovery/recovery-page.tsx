@@ -2,23 +2,27 @@
  * Key recovery for a user who has left or lost their keys: selects the keys that decrypt their old mail and exports
  * them as one file.
  */
+
 import { Button, Checkbox, Group, Stack, Text, TextInput } from '@mantine/core';
 import { IconKey, IconKeyOff } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { RecoverableKey } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
+import { badgeColumn, dateColumn } from '../../../components/columns.tsx';
 import { formatDate } from '../../../components/format.tsx';
 import { InlineForm } from '../../../components/forms.tsx';
-import { EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
+import { EmptyList, PageHeader } from '../../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../../components/links.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Caption, StatusBadge, type Tone } from '../../../components/text.tsx';
+import type { Tone } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
-import { formatValidity, shortName } from '../certificate-text.ts';
+import { shortName } from '../certificate-text.ts';
 import { PrivateFileDialog } from '../private-file-dialog.tsx';
 
 const route = getRouteApi('/certificates/recovery');
@@ -75,17 +79,46 @@ function RecoverableKeys({ address }: { address: string }) {
         const chosen = keys.filter(isSelected);
         return (
           <Stack gap="md">
-            <Surface title={t('recovery.found', { count: keys.length })} flush>
-              {keys.map((key) => (
-                <KeyItem
-                  key={key.keyId}
-                  row={key}
-                  chosen={isSelected(key)}
-                  onChoose={(on) => setOverrides(new Map(overrides).set(key.keyId, on))}
-                />
-              ))}
-              {keys.length === 0 && <EmptyList icon={IconKeyOff} topic="recovery.none" />}
-            </Surface>
+            <DataTable<RecoverableKey>
+              title={t('recovery.found', { count: keys.length })}
+              name={t('recovery.title')}
+              rows={keys}
+              columns={[
+                {
+                  label: t('recovery.include'),
+                  value: (row) => t(isSelected(row) ? 'recovery.included' : 'recovery.excluded'),
+                  render: (row) => (
+                    <Checkbox
+                      checked={isSelected(row)}
+                      onChange={({ currentTarget }) =>
+                        setOverrides(new Map(overrides).set(row.keyId, currentTarget.checked))
+                      }
+                      aria-label={t('recovery.choose', { name: row.name, from: formatDate(row.fromMs) })}
+                    />
+                  ),
+                },
+                {
+                  label: t('list.name'),
+                  value: (row) => row.name,
+                  render: (row) => <TextLink {...certificateLink(row.id)}>{shortName(row.name)}</TextLink>,
+                },
+                {
+                  label: t('certificate.technology'),
+                  value: (row) => t(`technology.${row.id.split('/')[0]}`),
+                  fit: 'nowrap',
+                },
+                dateColumn(t('certificate.from'), (row) => row.fromMs),
+                dateColumn(t('certificate.until'), (row) => row.untilMs),
+                badgeColumn(
+                  t('list.state'),
+                  (row) => t(`recovery.state.${row.state}`),
+                  (row) => TONES[row.state],
+                ),
+                { label: t('list.details'), value: (row) => notesOf(row, t), width: '30%' },
+              ]}
+              rowKey={(row) => row.keyId}
+              empty={<EmptyList icon={IconKeyOff} topic="recovery.none" />}
+            />
             {keys.length > 0 && can('certificates.recover') && (
               <Group>
                 <Button
@@ -119,46 +152,11 @@ function RecoverableKeys({ address }: { address: string }) {
   );
 }
 
-interface KeyItemProps {
-  readonly row: RecoverableKey;
-  readonly chosen: boolean;
-  onChoose(on: boolean): void;
-}
-
-function KeyItem({ row, chosen, onChoose }: KeyItemProps) {
-  const { t } = useTranslation();
-  const [technology] = row.id.split('/');
-  const from = formatDate(row.fromMs);
+function notesOf({ reach, alsoFor }: RecoverableKey, t: TFunction): string {
   const notes = [
-    row.reach === 'domain' ? t('recovery.ofDomain') : row.reach === 'address' ? t('recovery.assigned') : '',
-    row.alsoFor.length > 0 ? t('recovery.alsoFor', { addresses: row.alsoFor.join(', ') }) : '',
+    reach === 'domain' && t('recovery.ofDomain'),
+    reach === 'address' && t('recovery.assigned'),
+    alsoFor.length > 0 && t('recovery.alsoFor', { addresses: alsoFor.join(', ') }),
   ];
-  return (
-    <Group className="sg-row" wrap="nowrap" align="flex-start" gap="sm">
-      <Checkbox
-        mt={2}
-        checked={chosen}
-        onChange={(event) => onChoose(event.currentTarget.checked)}
-        aria-label={t('recovery.choose', { name: row.name, from })}
-      />
-      <div style={{ minWidth: 0, flex: 1 }}>
-        <Group justify="space-between" gap={4}>
-          <TextLink size="sm" fw={600} className="sg-long" {...certificateLink(row.id)}>
-            {shortName(row.name)}
-          </TextLink>
-          <StatusBadge tone={TONES[row.state]}>{t(`recovery.state.${row.state}`)}</StatusBadge>
-        </Group>
-        <Caption>
-          {t(`technology.${technology}`)} · {formatValidity(row.fromMs, row.untilMs, t)}
-        </Caption>
-        {notes
-          .filter((note) => note !== '')
-          .map((note) => (
-            <Text key={note} size="xs" className="sg-long">
-              {note}
-            </Text>
-          ))}
-      </div>
-    </Group>
-  );
+  return notes.filter(Boolean).join(' ');
 }

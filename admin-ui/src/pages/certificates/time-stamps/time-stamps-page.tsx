@@ -8,18 +8,19 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TimeStampServerRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { AddButton, actionProps, RowButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { AddButton, DangerButton, RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { SelectField } from '../../../components/fields.tsx';
 import { fileAsBase64 } from '../../../components/files.ts';
 import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../../components/format.tsx';
 import { EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
-import { ListCard } from '../../../components/lists.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { Hint, LongText, RowTitle } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
+import { shortName } from '../certificate-text.ts';
 
 export function TimeStampsPage() {
   const { t } = useTranslation();
@@ -27,6 +28,7 @@ export function TimeStampsPage() {
   const [editing, setEditing] = useState<TimeStampServerRow | 'new' | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery({ queryKey: ['time-stamps'], queryFn: () => api.timeStamps.servers.query() });
+  const test = useAction((url: string) => api.timeStamps.try.mutate({ url }));
   const add = <AddButton onClick={() => setEditing('new')}>{t('timeStamps.add')}</AddButton>;
   return (
     <>
@@ -38,17 +40,45 @@ export function TimeStampsPage() {
       <QueryResult query={query}>
         {(servers) => (
           <Stack gap="sm">
-            <ListCard
+            <DataTable
+              ordered
               name={t('timeStamps.title')}
               rows={servers}
-              columns={[{ label: t('list.address'), value: (row) => row.url }]}
-              renderRow={(server) => (
-                <TimeStampServerItem
-                  key={server.url}
-                  server={server}
-                  onEdit={() => setEditing(server)}
-                  onRemove={() => setRemoving(server.url)}
-                />
+              columns={[
+                { label: t('timeStamps.field.url'), value: (row) => row.url },
+                { label: t('timeStamps.field.user'), value: (row) => row.user },
+                { label: t('timeStamps.policy'), value: (row) => row.policy },
+                {
+                  label: t('timeStamps.trustedCas'),
+                  value: ({ trusted }) =>
+                    trusted
+                      .map(
+                        ({ name, notAfterMs }) =>
+                          `${shortName(name)} (${t('certificates.until', { day: formatDate(notAfterMs) })})`,
+                      )
+                      .join(', '),
+                },
+              ]}
+              rowKey={(row) => row.url}
+              rowActions={(row) => (
+                <>
+                  {can('timeStamps.try') && (
+                    <RowButton
+                      loading={test.isPending && test.variables === row.url}
+                      onClick={() => test.mutate(row.url)}
+                    >
+                      {t('timeStamps.try')}
+                    </RowButton>
+                  )}
+                  {can('timeStamps.set') && (
+                    <>
+                      <RowButton onClick={() => setEditing(row)}>{t('timeStamps.edit')}</RowButton>
+                      <DangerButton onClick={() => setRemoving(row.url)}>
+                        {t('timeStamps.remove.action')}
+                      </DangerButton>
+                    </>
+                  )}
+                </>
               )}
               empty={
                 <EmptyList
@@ -58,6 +88,17 @@ export function TimeStampsPage() {
                 />
               }
             />
+            {test.data && (
+              <Notice tone={test.data.ok ? 'good' : 'bad'} title={test.variables}>
+                {test.data.ok
+                  ? t('timeStamps.works', {
+                      at: formatDateTime(test.data.atMs),
+                      authority: test.data.authority,
+                    })
+                  : t('timeStamps.fails', { why: test.data.why })}
+              </Notice>
+            )}
+            <ErrorNotice error={test.error} />
             {servers.length > 0 && <Hint>{t('timeStamps.rules')}</Hint>}
           </Stack>
         )}
@@ -75,57 +116,6 @@ export function TimeStampsPage() {
         invalidates={[['time-stamps']]}
       />
     </>
-  );
-}
-
-interface ItemProps {
-  readonly server: TimeStampServerRow;
-  onEdit(): void;
-  onRemove(): void;
-}
-
-/** One timestamp server: its settings, its trusted CAs and a test button. */
-function TimeStampServerItem({ server, onEdit, onRemove }: ItemProps) {
-  const { t } = useTranslation();
-  const can = useCan();
-  const { url, user, policy, trusted } = server;
-  const test = useAction(() => api.timeStamps.try.mutate({ url }));
-  const facts = [
-    ...(user === null ? [] : [t('timeStamps.signsIn', { user })]),
-    ...(policy === null ? [] : [t('timeStamps.byPolicy', { policy })]),
-    ...trusted.map(({ name, notAfterMs }) => t('timeStamps.trusts', { name, day: formatDate(notAfterMs) })),
-  ];
-  return (
-    <div className="sg-row">
-      <RowTitle long>{url}</RowTitle>
-      <Stack gap={2} mt={4}>
-        {facts.map((fact) => (
-          <LongText key={fact}>{fact}</LongText>
-        ))}
-      </Stack>
-      <Group gap="xs" mt="sm">
-        <RowButton {...actionProps(test)}>{t('timeStamps.try')}</RowButton>
-        {can('timeStamps.set') && (
-          <>
-            <RowButton onClick={onEdit}>{t('timeStamps.edit')}</RowButton>
-            <RowButton onClick={onRemove}>{t('timeStamps.remove.action')}</RowButton>
-          </>
-        )}
-      </Group>
-      {test.data && (
-        <Stack mt="sm">
-          <Notice tone={test.data.ok ? 'good' : 'bad'}>
-            {test.data.ok
-              ? t('timeStamps.works', {
-                  at: formatDateTime(test.data.atMs),
-                  authority: test.data.authority,
-                })
-              : t('timeStamps.fails', { why: test.data.why })}
-          </Notice>
-        </Stack>
-      )}
-      <ErrorNotice error={test.error} />
-    </div>
   );
 }
 
@@ -207,7 +197,7 @@ const REFRESH_MS = 5000; // The first timestamp arrives within seconds.
 
 /** Timestamping of the event log: the interval, the latest timestamp and any failure. */
 function LogStampsCard() {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const can = useCan();
   const [selectedMinutes, setSelectedMinutes] = useState<number | null>(null);
   const query = useQuery({
@@ -233,11 +223,7 @@ function LogStampsCard() {
           <Stack gap="sm">
             <Hint>{t('logStamps.text')}</Hint>
             <RowTitle>{formatInterval(currentMinutes)}</RowTitle>
-            {last && (
-              <LongText>
-                {t('logStamps.last', { ...last, time: new Date(last.atMs).toLocaleString(i18n.language) })}
-              </LongText>
-            )}
+            {last && <LongText>{t('logStamps.last', { ...last, time: formatDateTime(last.atMs) })}</LongText>}
             {failure && (
               <Notice tone="warn" title={t('alarm.log-not-stamped.what')}>
                 {t('alarm.log-not-stamped.do', failure)}

@@ -1,25 +1,29 @@
 /** The public root store: its state and settings, and its roots. */
+
 import { Button, Group, Stack, TextInput } from '@mantine/core';
+import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { PublicRootStore } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { dateColumn, ExpiryBadge, expiresSoon } from '../../../components/columns.tsx';
 import { RadioGroupField } from '../../../components/fields.tsx';
 import { dialogTexts, ReasonButton, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
-import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import type { Column } from '../../../components/list-view.ts';
+import { DataTable } from '../../../components/lists.tsx';
+import { BodyText, Caption, LongText, StatusBadge } from '../../../components/text.tsx';
 import { useForm } from '../../../components/use-form.ts';
 import { shortName } from '../certificate-text.ts';
-import { TrustButton } from '../trust-button.tsx';
+import { BulkTrustButton, TrustButton } from '../trust-button.tsx';
 import { UpdateDialog } from './root-updates.tsx';
 
 type Root = PublicRootStore['roots'][number];
 
-export const STATE_TONES = {
+const STATE_TONES = {
   trusted: 'good',
   pending: 'warn',
   untrusted: 'warn',
@@ -28,6 +32,25 @@ export const STATE_TONES = {
   expired: 'none',
   off: 'none',
 } as const;
+
+/** A trusted CA that is about to expire shows the time left instead. */
+export function trustColumn(t: TFunction): Column<{ state: keyof typeof STATE_TONES; notAfterMs: number }> {
+  return {
+    label: t('list.state'),
+    value: ({ state }) => t(`trustedCas.state.${state}`),
+    filter: true,
+    render: ({ state, notAfterMs }) =>
+      state === 'trusted' && expiresSoon(notAfterMs) ? (
+        <ExpiryBadge atMs={notAfterMs} />
+      ) : (
+        <StatusBadge tone={STATE_TONES[state]}>{t(`trustedCas.state.${state}`)}</StatusBadge>
+      ),
+  };
+}
+
+const DECISIONS = ['trusted', 'distrusted'] as const;
+const allows = ({ state }: Root, trust: (typeof DECISIONS)[number]): boolean =>
+  state !== trust && ['pending', 'trusted', 'distrusted'].includes(state);
 
 /** Roots that need a decision come first, then the exceptions. */
 const ORDER: readonly Root['state'][] = ['pending', 'distrusted', 'trusted', 'off', 'expired'];
@@ -38,6 +61,8 @@ export function PublicRootsCard({ store }: { store: PublicRootStore }) {
   const [dialog, setDialog] = useState<'update' | 'settings' | null>(null);
   const { enabled, origin, url, additions, roots } = store;
   const close = (): void => setDialog(null);
+  const canDecide = enabled && can('publicRoots.decide');
+  const procedure = api.publicRoots.decide;
   const switchTopic = enabled ? 'publicRoots.disable' : 'publicRoots.enable';
   const SwitchButton = enabled ? SecondaryButton : Button;
   const rows = roots.toSorted(
@@ -79,49 +104,55 @@ export function PublicRootsCard({ store }: { store: PublicRootStore }) {
           </Group>
         )}
       </Stack>
-      <RowList
+      <DataTable<Root>
+        bare
         name={t('publicRoots.title')}
         rows={rows}
         columns={[
-          { label: t('list.name'), value: (row) => row.subject },
-          { label: t('list.state'), value: (row) => t(`trustedCas.state.${row.state}`), filter: true },
-          { label: t('list.until'), value: (row) => row.notAfterMs, isTime: true },
-          { label: t('list.id'), value: (row) => row.id },
+          {
+            label: t('list.name'),
+            value: (row) => shortName(row.subject),
+            render: ({ subject, distrustAfterMs }) => (
+              <>
+                {shortName(subject)}
+                {distrustAfterMs !== null && (
+                  <Caption>{t('publicRoots.distrustAfter', { day: formatDate(distrustAfterMs) })}</Caption>
+                )}
+              </>
+            ),
+          },
+          { label: t('certificate.subject'), value: (row) => row.subject, fit: 'truncate' },
+          dateColumn(t('certificate.until'), (row) => row.notAfterMs),
+          trustColumn(t),
+          { label: t('list.id'), value: (row) => row.id, hidden: true },
         ]}
-        renderRow={(row) => (
-          <RootItem key={row.id} row={row} canDecide={enabled && can('publicRoots.decide')} />
-        )}
+        rowKey={(row) => row.id}
+        rowActions={(row) =>
+          DECISIONS.map(
+            (trust) =>
+              canDecide &&
+              allows(row, trust) && (
+                <TrustButton key={trust} id={row.id} name={row.subject} {...{ trust, procedure }} />
+              ),
+          )
+        }
+        bulkActions={
+          canDecide &&
+          ((selected, onDone) =>
+            DECISIONS.map((trust) => (
+              <BulkTrustButton
+                key={trust}
+                items={selected
+                  .filter((row) => allows(row, trust))
+                  .map(({ id, subject }) => ({ id, name: subject }))}
+                {...{ trust, procedure, onDone }}
+              />
+            )))
+        }
       />
       {dialog === 'update' && <UpdateDialog canDownload={url !== null} onClose={close} />}
       {dialog === 'settings' && <SettingsDialog store={store} onClose={close} />}
     </Surface>
-  );
-}
-
-function RootItem({ row, canDecide }: { row: Root; canDecide: boolean }) {
-  const { t } = useTranslation();
-  const { id, subject, state, notAfterMs, distrustAfterMs } = row;
-  const target = { id, name: subject, procedure: api.publicRoots.decide };
-  return (
-    <section className="sg-row" aria-label={subject}>
-      <Group justify="space-between" gap="xs">
-        <RowTitle long>{shortName(subject)}</RowTitle>
-        <Group gap="xs">
-          <StatusBadge tone={STATE_TONES[state]}>{t(`trustedCas.state.${state}`)}</StatusBadge>
-          {canDecide && ['pending', 'distrusted'].includes(state) && (
-            <TrustButton {...target} trust="trusted" />
-          )}
-          {canDecide && ['pending', 'trusted'].includes(state) && (
-            <TrustButton {...target} trust="distrusted" />
-          )}
-        </Group>
-      </Group>
-      <Caption long>
-        {subject} · {t('certificates.until', { day: formatDate(notAfterMs) })}
-        {distrustAfterMs !== null &&
-          ` · ${t('publicRoots.distrustAfter', { day: formatDate(distrustAfterMs) })}`}
-      </Caption>
-    </section>
   );
 }
 

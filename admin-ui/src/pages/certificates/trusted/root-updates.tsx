@@ -1,4 +1,5 @@
 /** Updates of the public root list: a dialog that previews and applies one, and the history of all. */
+
 import { Checkbox, FileInput, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -10,12 +11,13 @@ import { actionProps, SecondaryButton } from '../../../components/buttons.tsx';
 import { fileAsBase64 } from '../../../components/files.ts';
 import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../../components/format.tsx';
-import { ListCard } from '../../../components/lists.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { LoadFailure } from '../../../components/query-result.tsx';
+import { SidePanel } from '../../../components/side-panel.tsx';
+import { BodyText, Caption, LongText, StatusBadge } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { shortName } from '../certificate-text.ts';
-import '../../policy/policy.css';
 
 const TONES = { added: 'good', pending: 'warn', removed: 'bad', 'distrust-date': 'warn' } as const;
 
@@ -103,29 +105,39 @@ export function UpdateDialog({ canDownload, onClose }: { canDownload: boolean; o
 
 export function HistoryCard() {
   const { t } = useTranslation();
-  const { data = [] } = useQuery({
+  const [openAt, setOpenAt] = useState<string>();
+  const { data = [], error } = useQuery({
     queryKey: ['certificates', 'root-updates'],
     queryFn: () => api.publicRoots.history.query(),
   });
-  if (data.length === 0) return null;
+  const title = t('publicRoots.history');
+  if (data.length === 0) return <LoadFailure title={title} error={error} />;
+  const open = data.find(({ position }) => position === openAt);
   return (
-    <ListCard
-      title={t('publicRoots.history')}
-      rows={data}
-      columns={[
-        { label: t('list.name'), value: (row) => row.origin.name },
-        { label: t('reason.label'), value: (row) => row.reason },
-      ]}
-      renderRow={({ position, atMs, actor, reason, origin, changes }) => (
-        <div key={position} className="sg-row">
-          <RowTitle long>{origin.name}</RowTitle>
-          <Caption long>{[formatDateTime(atMs), actor, reason].join(' · ')}</Caption>
-          <details className="sg-details">
-            <summary>{t('publicRoots.changes', { count: changes.length })}</summary>
-            <Changes changes={changes} />
-          </details>
-        </div>
+    <>
+      <DataTable
+        title={title}
+        name={title}
+        rows={data}
+        columns={[
+          { label: t('list.time'), value: (row) => row.atMs, isTime: true },
+          { label: t('certificate.origin'), value: (row) => row.origin.name },
+          { label: t('list.who'), value: (row) => row.actor },
+          { label: t('reason.label'), value: (row) => row.reason },
+          { label: t('publicRoots.changes'), value: (row) => row.changes.length, fit: 'number' },
+        ]}
+        rowKey={(row) => row.position}
+        onOpen={(row) => setOpenAt(row.position)}
+        openKey={openAt}
+      />
+      {open && (
+        <SidePanel
+          title={`${open.origin.name}, ${formatDateTime(open.atMs)}`}
+          onClose={() => setOpenAt(undefined)}
+        >
+          <Changes changes={open.changes} />
+        </SidePanel>
       )}
-    />
+    </>
   );
 }

@@ -1,23 +1,23 @@
 /** The CAs whose certificates count as proof of identity: pending, private and public ones. */
-import { Group, Stack } from '@mantine/core';
+
+import { Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { PrivateAuthority } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
-import { formatDate } from '../../../components/format.tsx';
+import { dateColumn } from '../../../components/columns.tsx';
 import { PageHeader } from '../../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../../components/links.tsx';
-import { ListCard } from '../../../components/lists.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { Caption, Hint, StatusBadge } from '../../../components/text.tsx';
+import { Hint } from '../../../components/text.tsx';
 import { shortName } from '../certificate-text.ts';
 import { ImportDialog } from '../import-dialog.tsx';
 import { TrustButton } from '../trust-button.tsx';
 import { privateCasQuery, publicRootsQuery } from '../trust-queries.ts';
-import { PublicRootsCard, STATE_TONES } from './public-roots-card.tsx';
+import { PublicRootsCard, trustColumn } from './public-roots-card.tsx';
 import { HistoryCard } from './root-updates.tsx';
 import { UndecidedCard } from './undecided-card.tsx';
 
@@ -42,16 +42,31 @@ export function TrustedPage() {
         {can('authorities.undecided') && <UndecidedCard />}
         <QueryResult query={privateCas}>
           {(rows) => (
-            <ListCard
+            <DataTable<(typeof rows)[number]>
               title={t('trustedCas.private')}
+              name={t('trustedCas.private')}
               rows={rows}
               columns={[
-                { label: t('list.name'), value: (row) => row.name },
-                { label: t('list.state'), value: (row) => t(`trustedCas.state.${row.state}`), filter: true },
-                { label: t('list.until'), value: (row) => row.notAfterMs, isTime: true },
-                { label: t('list.id'), value: (row) => row.id },
+                {
+                  label: t('list.name'),
+                  value: (row) => shortName(row.name),
+                  render: (row) => <TextLink {...certificateLink(row.id)}>{shortName(row.name)}</TextLink>,
+                },
+                { label: t('certificate.subject'), value: (row) => row.name, fit: 'truncate' },
+                dateColumn(t('certificate.until'), (row) => row.notAfterMs),
+                trustColumn(t),
+                { label: t('list.id'), value: (row) => row.id, hidden: true },
               ]}
-              renderRow={(row) => <PrivateItem key={row.id} row={row} />}
+              rowKey={(row) => row.id}
+              rowActions={({ id, name, state }) => {
+                const trust = state === 'trusted' ? 'distrusted' : 'trusted';
+                const canDecide = can('certificates.setTrust') && state !== 'revoked' && state !== 'expired';
+                return (
+                  canDecide && (
+                    <TrustButton key={trust} {...{ id, name, trust }} procedure={api.certificates.setTrust} />
+                  )
+                );
+              }}
               empty={
                 <Hint px="md" pb="md">
                   {t('trustedCas.noPrivate')}
@@ -65,29 +80,5 @@ export function TrustedPage() {
       </Stack>
       <ImportDialog opened={isImporting} onClose={() => setImporting(false)} />
     </>
-  );
-}
-
-function PrivateItem({ row: { id, name, state, notAfterMs } }: { row: PrivateAuthority }) {
-  const { t } = useTranslation();
-  const canDecide = useCan()('certificates.setTrust') && state !== 'revoked' && state !== 'expired';
-  const trust = state === 'trusted' ? 'distrusted' : 'trusted';
-  return (
-    <section className="sg-row" aria-label={name}>
-      <Group justify="space-between" gap="xs">
-        <TextLink fw={600} className="sg-long" {...certificateLink(id)}>
-          {shortName(name)}
-        </TextLink>
-        <Group gap="xs">
-          <StatusBadge tone={STATE_TONES[state]}>{t(`trustedCas.state.${state}`)}</StatusBadge>
-          {canDecide && (
-            <TrustButton key={trust} {...{ id, name, trust }} procedure={api.certificates.setTrust} />
-          )}
-        </Group>
-      </Group>
-      <Caption long>
-        {name} · {t('certificates.until', { day: formatDate(notAfterMs) })}
-      </Caption>
-    </section>
   );
 }

@@ -1,95 +1,101 @@
 /** CAs seen in signed mail that are awaiting a trust decision. */
 
-import { Button, Group } from '@mantine/core';
+import { DataList, Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { UndecidedAuthority } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
-import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatDate, RelativeTime } from '../../../components/format.tsx';
+import { AddressLink } from '../../../components/address-link.tsx';
+import { Time } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
-import { BodyText, Hint, LongText, RowTitle } from '../../../components/text.tsx';
-import { formatValidity, shortName } from '../certificate-text.ts';
-import { Fingerprint } from '../trust-button.tsx';
+import { DataTable } from '../../../components/lists.tsx';
+import { LoadFailure } from '../../../components/query-result.tsx';
+import { SidePanel } from '../../../components/side-panel.tsx';
+import { Fact, Hint } from '../../../components/text.tsx';
+import { shortName } from '../certificate-text.ts';
+import { BulkTrustButton, Fingerprint, TrustButton } from '../trust-button.tsx';
 import { undecidedQuery } from '../trust-queries.ts';
 
-interface PendingDecision {
-  readonly row: UndecidedAuthority;
-  readonly trust: 'trusted' | 'distrusted';
-}
+const DECISIONS = ['trusted', 'distrusted'] as const;
 
 export function UndecidedCard() {
   const { t } = useTranslation();
-  const [deciding, setDeciding] = useState<PendingDecision | null>(null);
-  const query = useQuery(undecidedQuery);
-  const decide = async (reason: string): Promise<void> => {
-    if (deciding === null) return;
-    const { row, trust } = deciding;
-    await api.authorities.decide.mutate({ id: row.id, trust, reason });
-  };
-  if (!query.data?.length) return null;
-  const dialogTrust = deciding?.trust ?? 'trusted';
+  const canDecide = useCan()('authorities.decide');
+  const [openId, setOpenId] = useState<string>();
+  const { data, error } = useQuery(undecidedQuery);
+  if (!data?.length) return <LoadFailure title={t('undecided.title')} error={error} />;
+  const open = data.find(({ id }) => id === openId);
+  const procedure = api.authorities.decide;
+  const buttons = ({ id, name }: UndecidedAuthority) =>
+    canDecide &&
+    DECISIONS.map((trust) => <TrustButton key={trust} {...{ id, name, trust, procedure }} isPending />);
   return (
     <Surface title={t('undecided.title')} flush>
       <Hint px="md" pb="sm">
         {t('undecided.text')}
       </Hint>
-      <RowList
+      <DataTable
+        bare
         name={t('undecided.title')}
-        rows={query.data}
+        rows={data}
         columns={[
-          { label: t('list.name'), value: (row) => row.name },
-          { label: t('list.id'), value: (row) => row.id },
+          { label: t('list.name'), value: (row) => shortName(row.name) },
+          { label: t('undecided.usedBy'), value: (row) => row.addresses.join(', '), fit: 'truncate' },
+          { label: t('undecided.messages'), value: (row) => row.mails, fit: 'number' },
+          { label: t('undecided.lastSeen'), value: (row) => row.lastAtMs, isTime: true },
+          { label: t('list.id'), value: (row) => row.id, hidden: true },
         ]}
-        renderRow={(row) => <UndecidedItem key={row.id} row={row} onDecide={setDeciding} />}
+        rowKey={(row) => row.id}
+        onOpen={(row) => setOpenId(row.id)}
+        openKey={openId}
+        rowActions={buttons}
+        bulkActions={
+          canDecide &&
+          ((items, onDone) =>
+            DECISIONS.map((trust) => (
+              <BulkTrustButton key={trust} {...{ items, trust, procedure, onDone }} />
+            )))
+        }
       />
-      <ReasonDialog
-        opened={deciding !== null}
-        {...dialogTexts(t, `undecided.${dialogTrust}`, { name: shortName(deciding?.row.name ?? '') })}
-        onClose={() => setDeciding(null)}
-        onConfirm={decide}
-        success={t(`undecided.${dialogTrust}.done`)}
-        invalidates={[['certificates']]}
-      >
-        {deciding && <Fingerprint id={deciding.row.id} />}
-      </ReasonDialog>
+      {open && (
+        <SidePanel title={shortName(open.name)} onClose={() => setOpenId(undefined)}>
+          <Details row={open} />
+          <Group gap="xs">{buttons(open)}</Group>
+        </SidePanel>
+      )}
     </Surface>
   );
 }
 
-function UndecidedItem({ row, onDecide }: { row: UndecidedAuthority; onDecide(one: PendingDecision): void }) {
+function Details({ row }: { row: UndecidedAuthority }) {
   const { t } = useTranslation();
-  const can = useCan();
   return (
-    <section className="sg-row" aria-label={shortName(row.name)}>
-      <RowTitle long>{row.name}</RowTitle>
-      <BodyText>
-        {t('undecided.used', { count: row.mails, since: formatDate(row.firstAtMs) })}{' '}
-        <RelativeTime atMs={row.lastAtMs} />
-      </BodyText>
-      <LongText>{t('undecided.by', { addresses: row.addresses.join(', ') })}</LongText>
-      <LongText>
-        {row.issuer === row.name
-          ? t('authorities.root')
-          : t('authorities.below', { name: shortName(row.issuer) })}
-        {' · '}
-        {formatValidity(row.notBeforeMs, row.notAfterMs, t)}
-      </LongText>
-      <Fingerprint id={row.id} />
-      {can('authorities.decide') && (
-        <Group gap="xs" mt="xs">
-          <Button size="compact-sm" onClick={() => onDecide({ row, trust: 'trusted' })}>
-            {t('undecided.trusted.action')}
-          </Button>
-          <RowButton onClick={() => onDecide({ row, trust: 'distrusted' })}>
-            {t('undecided.distrusted.action')}
-          </RowButton>
-        </Group>
-      )}
-    </section>
+    <DataList labelWidth={140}>
+      <Fact label={t('certificate.subject')}>{row.name}</Fact>
+      <Fact label={t('certificate.issuer')}>
+        {row.issuer === row.name ? t('authorities.root') : row.issuer}
+      </Fact>
+      <Fact label={t('certificate.from')}>
+        <Time atMs={row.notBeforeMs} dateOnly />
+      </Fact>
+      <Fact label={t('certificate.until')}>
+        <Time atMs={row.notAfterMs} dateOnly />
+      </Fact>
+      <Fact label={t('certificate.fingerprint')}>
+        <Fingerprint id={row.id} />
+      </Fact>
+      <Fact label={t('undecided.firstSeen')}>
+        <Time atMs={row.firstAtMs} />
+      </Fact>
+      <Fact label={t('undecided.usedBy')}>
+        {row.addresses.map((address) => (
+          <div key={address}>
+            <AddressLink address={address} />
+          </div>
+        ))}
+      </Fact>
+    </DataList>
   );
 }

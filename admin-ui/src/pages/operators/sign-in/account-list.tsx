@@ -1,17 +1,17 @@
 /** Each operator's sign-in method, with actions to remove a lost factor or link the operator to an identity provider account. */
 
-import { Group, NativeSelect, TextInput } from '@mantine/core';
+import { NativeSelect, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
 import type { SignInState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { SubtleButton } from '../../../components/buttons.tsx';
+import { DangerButton, RowButton } from '../../../components/buttons.tsx';
+import { badgeColumn } from '../../../components/columns.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
-import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { useForm } from '../../../components/use-form.ts';
 
 type Account = SignInState['accounts'][number];
@@ -36,39 +36,40 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
     ]
       .flat()
       .join(' · ');
-  const button = (action: ActionName, account: Account) =>
-    can(`signIn.${action}`) && (
-      <SubtleButton
-        aria-label={`${account.id}: ${t(`accounts.${action}`)}`}
-        onClick={() => setOpen({ action, account })}
-      >
-        {t(`accounts.${action}`)}
-      </SubtleButton>
+  const button = (action: ActionName, account: Account) => {
+    const Button = action === 'removeFactor' ? DangerButton : RowButton;
+    return (
+      can(`signIn.${action}`) && (
+        <Button
+          aria-label={`${account.id}: ${t(`accounts.${action}`)}`}
+          onClick={() => setOpen({ action, account })}
+        >
+          {t(`accounts.${action}`)}
+        </Button>
+      )
     );
+  };
   return (
     <Surface title={t('accounts.title')} flush>
-      <RowList
+      <DataTable<Account>
+        bare
         name={t('accounts.title')}
         rows={accounts}
         columns={[
           { label: t('sessions.operator'), value: (row) => row.id },
-          { label: t('sessions.by'), value: (row) => t(`accounts.way.${signInMethod(row)}`), filter: true },
-          { label: t('factors.title'), value: detailsOf },
+          badgeColumn(
+            t('sessions.by'),
+            (row) => t(`accounts.way.${signInMethod(row)}`),
+            (row) => (signInMethod(row) === 'password' ? 'warn' : 'calm'),
+          ),
+          { label: t('list.details'), value: detailsOf },
         ]}
-        renderRow={(entry) => (
-          <Group key={entry.id} className="sg-row" justify="space-between" gap="sm">
-            <div className="sg-long">
-              <RowTitle>{entry.id}</RowTitle>
-              <Caption>{detailsOf(entry)}</Caption>
-            </div>
-            <Group gap="xs">
-              <StatusBadge tone={signInMethod(entry) === 'password' ? 'warn' : 'calm'}>
-                {t(`accounts.way.${signInMethod(entry)}`)}
-              </StatusBadge>
-              {hasFactor(entry) && button('removeFactor', entry)}
-              {provider && button('bind', entry)}
-            </Group>
-          </Group>
+        rowKey={(row) => row.id}
+        rowActions={(row) => (
+          <>
+            {hasFactor(row) && button('removeFactor', row)}
+            {provider && button('bind', row)}
+          </>
         )}
       />
       {open && <AccountDialog {...open} onClose={() => setOpen(null)} />}

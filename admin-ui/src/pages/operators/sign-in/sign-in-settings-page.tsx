@@ -7,7 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { ALL_QUERIES } from '../../../api/query-client.ts';
 import type { SignInState } from '../../../api/types.ts';
-import { SessionList } from '../../../auth/session-list.tsx';
+import { endSessions, SessionList, type SessionRow } from '../../../auth/session-list.tsx';
 import { useCan, useSession } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Dialog } from '../../../components/dialog.tsx';
@@ -19,7 +19,6 @@ import { PolicyForm } from '../../../components/policy-form.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RevealedSecret } from '../../../components/revealed-secret.tsx';
 import { BodyText, StatusBadge } from '../../../components/text.tsx';
-import { toast } from '../../../components/toast.tsx';
 import { AccountList } from './account-list.tsx';
 import { ProviderCard } from './provider-card.tsx';
 
@@ -85,26 +84,24 @@ function Policy({ policy }: Pick<SignInState, 'policy'>) {
 function AllSessions() {
   const { t } = useTranslation();
   const can = useCan();
-  const [ending, setEnding] = useState<{ id: string; operator: string } | null>(null);
+  const [ending, setEnding] = useState<readonly SessionRow[]>([]);
   const query = useQuery({
     queryKey: [...SIGN_IN_KEY, 'sessions'],
     queryFn: () => api.signIn.sessions.query(),
   });
-  const end = async (reason: string): Promise<void> => {
-    const { isEverywhere } = await api.signIn.endSession.mutate({ id: ending?.id ?? '', reason });
-    toast(t(isEverywhere ? 'sessions.ended' : 'sessions.endedHere'));
-  };
+  const operators = [...new Set(ending.map(({ operator }) => operator))].join(', ');
   return (
     <Surface title={t('sessions.title')} flush>
       <QueryResult query={query}>
         {(rows) => <SessionList rows={rows} onEnd={can('signIn.endSession') ? setEnding : null} />}
       </QueryResult>
       <ReasonDialog
-        opened={ending !== null}
+        opened={ending.length > 0}
         title={t('sessions.end')}
-        explanation={t('sessions.endText', { id: ending?.operator })}
-        onClose={() => setEnding(null)}
-        onConfirm={end}
+        explanation={t('sessions.endText', { id: operators, count: ending.length })}
+        dangerous
+        onClose={() => setEnding([])}
+        onConfirm={(reason) => endSessions(ending, (id) => api.signIn.endSession.mutate({ id, reason }), t)}
         invalidates={[ALL_QUERIES]}
       />
     </Surface>

@@ -1,4 +1,5 @@
 /** The API tokens, with the creator, scope and expiry of each. */
+
 import { Anchor, Button, Group, Stack, TagsInput, TextInput } from '@mantine/core';
 import { IconApi } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -7,18 +8,19 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { TokenRow } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
+import { runForEach } from '../../../components/bulk-action.ts';
+import { DangerButton } from '../../../components/buttons.tsx';
+import { dateColumn, ExpiryBadge, expiresSoon } from '../../../components/columns.tsx';
 import { NumberField, RadioGroupField } from '../../../components/fields.tsx';
 import { FormDialog, ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatDate } from '../../../components/format.tsx';
 import { EmptyState, PageHeader } from '../../../components/layout.tsx';
 import type { Column } from '../../../components/list-view.ts';
-import { ListCard } from '../../../components/lists.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { OrganisationSelect } from '../../../components/organisation-select.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { RevealedSecret } from '../../../components/revealed-secret.tsx';
-import { Caption, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { StatusBadge } from '../../../components/text.tsx';
 import { type Form, useForm } from '../../../components/use-form.ts';
 
 const creatorOf = ({ maker: creator }: TokenRow): string => creator.replace('operator/', '');
@@ -27,15 +29,26 @@ export function TokensPage() {
   const { t } = useTranslation();
   const can = useCan();
   const [creating, setCreating] = useState(false);
-  const [revoking, setRevoking] = useState<string | null>(null);
+  const [revoking, setRevoking] = useState<readonly TokenRow[]>([]);
+  const canRevoke = can('tokens.revoke');
+  const isRevocable = ({ state }: TokenRow): boolean => state === 'valid' || state === 'maker-disabled';
   const query = useQuery({ queryKey: ['tokens'], queryFn: () => api.tokens.list.query() });
   const columns: Column<TokenRow>[] = [
     { label: t('tokens.name'), value: (row) => row.id },
     { label: t('tokens.maker'), value: creatorOf, filter: true },
     { label: t('tokens.scope'), value: (row) => row.scope.join(' ') },
-    { label: t('tokens.organisation'), value: (row) => row.organisation },
-    { label: t('tokens.until'), value: (row) => row.untilMs, isTime: true },
-    { label: t('tokens.stateName'), value: (row) => t(`tokens.state.${row.state}`), filter: true },
+    {
+      label: t('tokens.organisation'),
+      value: (row) => row.organisation,
+      hidden: query.data?.every((row) => row.organisation === null) ?? true,
+    },
+    dateColumn(t('tokens.until'), (row) => row.untilMs),
+    {
+      label: t('tokens.stateName'),
+      value: (row) => t(`tokens.state.${row.state}`),
+      filter: true,
+      render: (row) => <TokenState row={row} />,
+    },
   ];
   const actions = (
     <Group>
@@ -44,9 +57,6 @@ export function TokensPage() {
       </Anchor>
       {can('tokens.make') && <Button onClick={() => setCreating(true)}>{t('tokens.make')}</Button>}
     </Group>
-  );
-  const renderRow = (row: TokenRow) => (
-    <TokenItem key={row.id} row={row} onRevoke={can('tokens.revoke') ? setRevoking : null} />
   );
   const empty = (
     <EmptyState icon={<IconApi />} title={t('tokens.none')}>
@@ -57,48 +67,59 @@ export function TokensPage() {
     <>
       <PageHeader title={t('tokens.title')} lead={t('tokens.lead')} actions={actions} />
       <QueryResult query={query}>
-        {(rows) => <ListCard name={t('tokens.title')} {...{ rows, columns, renderRow, empty }} />}
+        {(rows) => (
+          <DataTable
+            name={t('tokens.title')}
+            {...{ rows, columns, empty }}
+            rowKey={(row) => row.id}
+            rowActions={(row) =>
+              canRevoke &&
+              isRevocable(row) && (
+                <DangerButton
+                  aria-label={`${t('tokens.revoke')}: ${row.id}`}
+                  onClick={() => setRevoking([row])}
+                >
+                  {t('tokens.revoke')}
+                </DangerButton>
+              )
+            }
+            isSelectable={isRevocable}
+            bulkActions={
+              canRevoke &&
+              ((selected) => (
+                <DangerButton onClick={() => setRevoking(selected)}>{t('tokens.revoke')}</DangerButton>
+              ))
+            }
+          />
+        )}
       </QueryResult>
       {creating && <CreateTokenDialog onClose={() => setCreating(false)} />}
       <ReasonDialog
-        opened={revoking !== null}
+        opened={revoking.length > 0}
         title={t('tokens.revoke')}
-        explanation={t('tokens.revokeText', { id: revoking ?? '' })}
+        explanation={t('tokens.revokeText', {
+          id: revoking.map(({ id }) => id).join(', '),
+          count: revoking.length,
+        })}
         dangerous
-        onClose={() => setRevoking(null)}
-        onConfirm={(reason) => api.tokens.revoke.mutate({ id: revoking ?? '', reason })}
+        onClose={() => setRevoking([])}
+        onConfirm={(reason) =>
+          runForEach(
+            revoking,
+            ({ id }) => id,
+            ({ id }) => api.tokens.revoke.mutate({ id, reason }),
+          )
+        }
         invalidates={[['tokens']]}
       />
     </>
   );
 }
 
-function TokenItem({ row, onRevoke }: { row: TokenRow; onRevoke: ((id: string) => void) | null }) {
+function TokenState({ row: { state, untilMs } }: { row: TokenRow }) {
   const { t } = useTranslation();
-  const isValid = row.state === 'valid';
-  return (
-    <Group className="sg-row" justify="space-between" gap="sm">
-      <div style={{ minWidth: 0, flex: '1 1 200px' }}>
-        <RowTitle long>{row.id}</RowTitle>
-        <Caption long>
-          {t('tokens.line', {
-            maker: creatorOf(row),
-            day: formatDate(row.untilMs),
-            scope: row.scope.join(', '),
-          })}
-          {row.organisation !== null && ` · ${t('organisation.only', { name: row.organisation })}`}
-        </Caption>
-      </div>
-      <Group gap="xs" wrap="nowrap">
-        <StatusBadge tone={isValid ? 'good' : 'none'}>{t(`tokens.state.${row.state}`)}</StatusBadge>
-        {isValid && onRevoke && (
-          <RowButton aria-label={`${t('tokens.revoke')}: ${row.id}`} onClick={() => onRevoke(row.id)}>
-            {t('tokens.revoke')}
-          </RowButton>
-        )}
-      </Group>
-    </Group>
-  );
+  if (state === 'valid' && expiresSoon(untilMs)) return <ExpiryBadge atMs={untilMs} />;
+  return <StatusBadge tone={state === 'valid' ? 'good' : 'none'}>{t(`tokens.state.${state}`)}</StatusBadge>;
 }
 
 const DEFAULT_DAYS = 90;

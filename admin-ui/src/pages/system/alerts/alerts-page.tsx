@@ -1,21 +1,21 @@
 /** Alert channels, and this gateway's alert history. */
 
-import { Group, Stack } from '@mantine/core';
-import { IconBell } from '@tabler/icons-react';
+import { Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
+import { badgeColumn } from '../../../components/columns.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatDateTime } from '../../../components/format.tsx';
-import { EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
-import { RowList } from '../../../components/lists.tsx';
+import { PageHeader, Surface } from '../../../components/layout.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { SidePanel } from '../../../components/side-panel.tsx';
+import { BodyText, LongText, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
 import { AlertLink, alertText } from './alert-text.tsx';
-import { type Channel, ChannelDialog, ChannelItem } from './channel.tsx';
+import { type Channel, ChannelDialog, ChannelTable } from './channel.tsx';
 
 const REFRESH_MS = 15_000;
 
@@ -32,27 +32,13 @@ export function AlertsPage() {
   const add = can('alarms.setChannel') ? (
     <AddButton onClick={() => setEditing('new')}>{t('alarms.add')}</AddButton>
   ) : undefined;
-  const columns = [
-    { label: t('alarms.field.name'), value: ({ name }: Channel) => name },
-    { label: t('alarms.field.kind'), value: ({ kind }: Channel) => t(`alarms.kind.${kind}`), filter: true },
-    { label: t('alarms.field.target'), value: ({ target }: Channel) => target },
-  ];
-  const renderRow = (one: Channel) => (
-    <ChannelItem
-      key={one.name}
-      channel={one}
-      onEdit={() => setEditing(one)}
-      onRemove={() => setRemoving(one.name)}
-    />
-  );
-  const empty = <EmptyList icon={IconBell} topic="alarms.none" />;
   return (
     <>
       <PageHeader title={t('alarms.title')} lead={t('alarms.lead')} actions={add} />
       <Stack gap="lg">
         <Surface title={t('alarms.channels')} flush>
           <QueryResult query={query}>
-            {(rows) => <RowList name={t('alarms.channels')} {...{ rows, columns, renderRow, empty }} />}
+            {(rows) => <ChannelTable channels={rows} onEdit={setEditing} onRemove={setRemoving} />}
           </QueryResult>
         </Surface>
         {can('alarms.history') && <AlertHistory />}
@@ -91,41 +77,49 @@ function AlertHistory() {
   });
   const stateOf = ({ endedAtMs, severity }: PastAlert): string =>
     t(`alarms.state.${endedAtMs === null ? severity : 'ended'}`);
-  const columns = [
-    { label: t('alarms.column.since'), value: (row: PastAlert) => row.sinceMs, isTime: true },
-    { label: t('alarms.column.until'), value: (row: PastAlert) => row.endedAtMs, isTime: true },
-    { label: t('alarms.column.state'), value: stateOf, filter: true },
-    { label: t('alarms.column.code'), value: (row: PastAlert) => row.code, filter: true },
-    { label: t('alarms.column.what'), value: (row: PastAlert) => alertText(row, t).what },
-  ];
-  const renderRow = (row: PastAlert) => {
-    const { what, todo } = alertText(row, t);
-    const times = [row.sinceMs, row.endedAtMs].flatMap((atMs) => (atMs === null ? [] : formatDateTime(atMs)));
-    return (
-      <div className="sg-row" key={`${row.sinceMs} ${row.code} ${row.sentence}`}>
-        <Group justify="space-between" gap="xs">
-          <RowTitle long>{what}</RowTitle>
-          <StatusBadge tone={row.endedAtMs !== null ? 'none' : row.severity === 'red' ? 'bad' : 'warn'}>
-            {stateOf(row)}
-          </StatusBadge>
-        </Group>
-        <Caption>
-          {times.join(' – ')} · {row.code}
-        </Caption>
-        {row.endedAtMs === null && (
-          <LongText>
-            {todo} <AlertLink page={row.page} />
-          </LongText>
-        )}
-      </div>
-    );
-  };
-  const empty = <BodyText p="md">{t('alarms.noHistory')}</BodyText>;
+  const toneOf = ({ endedAtMs, severity }: PastAlert): Tone =>
+    endedAtMs !== null ? 'none' : severity === 'red' ? 'bad' : 'warn';
+  const keyOf = (row: PastAlert): string => `${row.sinceMs} ${row.code} ${row.sentence}`;
+  const [openKey, setOpenKey] = useState<string>();
+  const open = query.data?.find((row) => keyOf(row) === openKey);
   return (
     <Surface title={t('alarms.history')} flush>
       <QueryResult query={query}>
-        {(rows) => <RowList name={t('alarms.history')} {...{ rows, columns, renderRow, empty }} />}
+        {(rows) => (
+          <DataTable<PastAlert>
+            bare
+            name={t('alarms.history')}
+            rows={rows}
+            columns={[
+              {
+                label: t('alarms.column.what'),
+                value: (row) => alertText(row, t).what,
+                fit: 'truncate',
+                width: '45%',
+              },
+              badgeColumn(t('alarms.column.state'), stateOf, toneOf),
+              { label: t('alarms.column.since'), value: (row) => row.sinceMs, isTime: true },
+              { label: t('alarms.column.until'), value: (row) => row.endedAtMs, isTime: true },
+              { label: t('alarms.column.code'), value: (row) => row.code, filter: true, fit: 'nowrap' },
+            ]}
+            rowKey={keyOf}
+            onOpen={(row) => setOpenKey(keyOf(row))}
+            openKey={openKey}
+            empty={<BodyText p="md">{t('alarms.noHistory')}</BodyText>}
+          />
+        )}
       </QueryResult>
+      {open && (
+        <SidePanel title={open.code} onClose={() => setOpenKey(undefined)}>
+          <StatusBadge tone={toneOf(open)}>{stateOf(open)}</StatusBadge>
+          <RowTitle long>{alertText(open, t).what}</RowTitle>
+          {open.endedAtMs === null && (
+            <LongText>
+              {alertText(open, t).todo} <AlertLink page={open.page} />
+            </LongText>
+          )}
+        </SidePanel>
+      )}
     </Surface>
   );
 }

@@ -1,69 +1,97 @@
 /** One alert channel: its row with target, status and test button, and its dialog. */
 
-import { FileInput, Group, PasswordInput, Stack, TextInput } from '@mantine/core';
+import { Box, FileInput, PasswordInput, TextInput } from '@mantine/core';
+import { IconBell } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
+import { DangerButton, RowButton } from '../../../components/buttons.tsx';
 import { RadioGroupField } from '../../../components/fields.tsx';
 import { fileAsBase64 } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDateTime } from '../../../components/format.tsx';
+import { EmptyList } from '../../../components/layout.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { LongText, RowTitle, StatusBadge } from '../../../components/text.tsx';
+import { StatusBadge } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 
 export type Channel = Awaited<ReturnType<typeof api.alarms.channels.query>>[number];
 
-interface ChannelItemProps {
-  readonly channel: Channel;
-  onEdit(): void;
-  onRemove(): void;
+interface ChannelTableProps {
+  readonly channels: readonly Channel[];
+  onEdit(channel: Channel): void;
+  onRemove(name: string): void;
 }
 
-export function ChannelItem({ channel, onEdit, onRemove }: ChannelItemProps) {
+export function ChannelTable({ channels, onEdit, onRemove }: ChannelTableProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const { name, kind, target, least: minSeverity, sentAtMs, failure } = channel;
-  const test = useAction(() => api.alarms.test.mutate({ name }), { invalidates: [['alarms', 'channels']] });
-  const button = (needs: string, text: string, onClick: () => void, loading = false) =>
-    can(needs) && (
-      <RowButton aria-label={`${text}: ${name}`} {...{ onClick, loading }}>
-        {text}
-      </RowButton>
-    );
+  const test = useAction((name: string) => api.alarms.test.mutate({ name }), {
+    invalidates: [['alarms', 'channels']],
+  });
+  const texts = (text: string, name: string) => ({ children: t(text), 'aria-label': `${t(text)}: ${name}` });
+  const deliveryOf = ({ failure, sentAtMs }: Channel): string => {
+    if (failure)
+      return t('alarms.fails', { time: formatDateTime(failure.sinceMs), problem: failure.problem });
+    return sentAtMs === null ? '' : t('alarms.lastSent', { time: formatDateTime(sentAtMs) });
+  };
   return (
-    <Stack className="sg-row" gap={4}>
-      <RowTitle>{name}</RowTitle>
-      <LongText>{[t(`alarms.kind.${kind}`), target, t(`alarms.least.${minSeverity}`)].join(' · ')}</LongText>
-      {failure !== null && (
-        <StatusBadge tone="bad" wraps>
-          {t('alarms.fails', {
-            time: formatDateTime(failure.sinceMs),
-            problem: failure.problem,
-          })}
-        </StatusBadge>
+    <>
+      <DataTable
+        bare
+        name={t('alarms.channels')}
+        rows={channels}
+        columns={[
+          { label: t('alarms.field.name'), value: (row) => row.name },
+          { label: t('alarms.field.kind'), value: (row) => t(`alarms.kind.${row.kind}`), filter: true },
+          { label: t('alarms.field.target'), value: (row) => row.target },
+          { label: t('alarms.title'), value: (row) => t(`alarms.least.${row.least}`) },
+          {
+            label: t('list.state'),
+            value: deliveryOf,
+            render: (row) =>
+              deliveryOf(row) && (
+                <StatusBadge tone={row.failure ? 'bad' : 'none'} wraps>
+                  {deliveryOf(row)}
+                </StatusBadge>
+              ),
+          },
+        ]}
+        rowKey={(row) => row.name}
+        rowActions={(row) => (
+          <>
+            {can('alarms.test') && (
+              <RowButton
+                {...texts('alarms.test', row.name)}
+                loading={test.isPending && test.variables === row.name}
+                onClick={() => test.mutate(row.name)}
+              />
+            )}
+            {can('alarms.setChannel') && (
+              <RowButton {...texts('alarms.edit', row.name)} onClick={() => onEdit(row)} />
+            )}
+            {can('alarms.removeChannel') && (
+              <DangerButton {...texts('alarms.remove', row.name)} onClick={() => onRemove(row.name)} />
+            )}
+          </>
+        )}
+        empty={<EmptyList icon={IconBell} topic="alarms.none" />}
+      />
+      {(test.isSuccess || test.isError) && (
+        <Box p="md">
+          {test.data && (
+            <Notice tone={test.data.problem === null ? 'calm' : 'bad'} title={test.variables}>
+              {test.data.problem === null
+                ? t('alarms.sent')
+                : t('alarms.notSent', { problem: test.data.problem })}
+            </Notice>
+          )}
+          <ErrorNotice error={test.error} />
+        </Box>
       )}
-      {failure === null && sentAtMs !== null && (
-        <StatusBadge tone="none" wraps>
-          {t('alarms.lastSent', { time: formatDateTime(sentAtMs) })}
-        </StatusBadge>
-      )}
-      <Group gap="xs" my={4}>
-        {button('alarms.test', t('alarms.test'), () => test.mutate(), test.isPending)}
-        {button('alarms.setChannel', t('alarms.edit'), onEdit)}
-        {button('alarms.removeChannel', t('alarms.remove'), onRemove)}
-      </Group>
-      {test.data && (
-        <Notice tone={test.data.problem === null ? 'calm' : 'bad'}>
-          {test.data.problem === null
-            ? t('alarms.sent')
-            : t('alarms.notSent', { problem: test.data.problem })}
-        </Notice>
-      )}
-      <ErrorNotice error={test.error} />
-    </Stack>
+    </>
   );
 }
 

@@ -1,6 +1,6 @@
 /** Backups: the plan, recent runs and restore instructions. Also offers the support bundle. */
 
-import { Button, Code, Group, Stack } from '@mantine/core';
+import { Button, Code, Stack } from '@mantine/core';
 import { IconArchive } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
@@ -8,14 +8,17 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { ActionButton, CopyTextButton, RowButton } from '../../../components/buttons.tsx';
+import { badgeColumn } from '../../../components/columns.tsx';
 import { saveFile } from '../../../components/files.ts';
 import { ReasonButton } from '../../../components/form-dialog.tsx';
-import { formatBytes, formatDateTime } from '../../../components/format.tsx';
+import { formatBytes } from '../../../components/format.tsx';
 import { Card, EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
-import { ListCard, RowList } from '../../../components/lists.tsx';
+import type { Column } from '../../../components/list-view.ts';
+import { DataTable } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
-import { BodyText, Hint, LongText, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
+import { SidePanel } from '../../../components/side-panel.tsx';
+import { BodyText, Hint, LongText, StatusBadge, type Tone } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import {
   BACKUPS_KEY,
@@ -25,7 +28,7 @@ import {
   detailOf,
   useBackups,
 } from './backup-status.tsx';
-import { PlanDialog } from './plan-dialog.tsx';
+import { hourText, PlanDialog } from './plan-dialog.tsx';
 
 export function BackupPage() {
   const { t } = useTranslation();
@@ -90,7 +93,7 @@ function PlanCard({ plan, edit }: { plan: BackupPlan; edit: ReactNode }) {
     ['kind', target.kind === 'folder' ? target.path : target.url],
     ['keys', keys.join(', ')],
     ['everyHours', t(`backup.every.${everyHours}`)],
-    ...(everyHours > 1 ? [['atHourUtc', `${atHourUtc}:00`]] : []),
+    ...(everyHours > 1 ? [['atHourUtc', hourText(atHourUtc)]] : []),
     ['keepDays', keepDays],
   ];
   return (
@@ -159,33 +162,42 @@ const sizeOf = ({ end }: BackupRun): number | null => (end && 'sizeBytes' in end
 function RunList({ runs }: { runs: readonly BackupRun[] }) {
   const { t } = useTranslation();
   const outcomeLabel = (run: BackupRun): string => t(`backup.outcome.${outcomeOf(run)}`);
-  const renderRow = (run: BackupRun) => {
-    const size = sizeOf(run);
-    const facts = [formatDateTime(run.begunAt), run.gateway, size && formatBytes(size)];
-    return (
-      <div key={run.name} className="sg-row">
-        <Group justify="space-between" gap="xs">
-          <RowTitle>{facts.filter(Boolean).join(' · ')}</RowTitle>
-          <StatusBadge tone={TONES[outcomeOf(run)]}>{outcomeLabel(run)}</StatusBadge>
-        </Group>
-        <Hint long>{detailOf(run, t)}</Hint>
-      </div>
-    );
-  };
+  const [openKey, setOpenKey] = useState<string>();
+  const open = runs.find(({ name }) => name === openKey);
   return (
-    <ListCard
-      title={t('backup.runs')}
-      rows={runs}
-      columns={[
-        { label: t('backup.column.begun'), value: (run) => run.begunAt, isTime: true },
-        { label: t('backup.column.gateway'), value: (run) => run.gateway, filter: true },
-        { label: t('backup.column.result'), value: outcomeLabel, filter: true },
-        { label: t('backup.column.size'), value: sizeOf },
-        { label: t('backup.column.file'), value: (run) => run.name },
-      ]}
-      renderRow={renderRow}
-    />
+    <>
+      <DataTable<BackupRun>
+        title={t('backup.runs')}
+        name={t('backup.runs')}
+        rows={runs}
+        columns={[
+          { label: t('backup.column.begun'), value: (run) => run.begunAt, isTime: true },
+          { label: t('backup.column.gateway'), value: (run) => run.gateway, filter: true },
+          badgeColumn(t('backup.column.result'), outcomeLabel, (run) => TONES[outcomeOf(run)]),
+          sizeColumn(t('backup.column.size'), sizeOf),
+          { label: t('list.details'), value: (run) => detailOf(run, t), fit: 'truncate', width: '40%' },
+          { label: t('backup.column.file'), value: (run) => run.name, hidden: true },
+        ]}
+        rowKey={(run) => run.name}
+        onOpen={(run) => setOpenKey(run.name)}
+        openKey={openKey}
+      />
+      {open && (
+        <SidePanel title={open.name} onClose={() => setOpenKey(undefined)}>
+          <StatusBadge tone={TONES[outcomeOf(open)]}>{outcomeLabel(open)}</StatusBadge>
+          <LongText>{detailOf(open, t)}</LongText>
+        </SidePanel>
+      )}
+    </>
   );
+}
+
+function sizeColumn<Row>(label: string, value: (row: Row) => number | null): Column<Row> {
+  const render = (row: Row) => {
+    const bytes = value(row);
+    return bytes !== null && formatBytes(bytes);
+  };
+  return { label, value, render, fit: 'number' };
 }
 
 /** The files at the target. Loaded only on request, because a store may be slow and may charge per request. */
@@ -211,19 +223,16 @@ function StoredList() {
   return (
     <Surface title={t('backup.stored.title')} aside={loadButton} flush>
       <ErrorNotice error={query.error} />
-      <RowList
+      <DataTable<NonNullable<typeof query.data>[number]>
+        bare
         name={t('backup.stored.title')}
         rows={query.data ?? []}
         columns={[
           { label: t('backup.column.file'), value: (file) => file.name },
           { label: t('backup.column.begun'), value: (file) => file.madeAtMs, isTime: true },
-          { label: t('backup.column.size'), value: (file) => file.sizeBytes },
+          sizeColumn(t('backup.column.size'), (file) => file.sizeBytes),
         ]}
-        renderRow={({ name, sizeBytes }) => (
-          <BodyText key={name} className="sg-row sg-long">
-            {name} · {formatBytes(sizeBytes)}
-          </BodyText>
-        )}
+        rowKey={(file) => file.name}
         empty={note(t(query.data ? 'backup.stored.none' : 'backup.stored.text'))}
       />
     </Surface>

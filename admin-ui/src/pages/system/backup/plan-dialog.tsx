@@ -9,10 +9,20 @@ import { RowButton } from '../../../components/buttons.tsx';
 import { NumberField, RadioGroupField } from '../../../components/fields.tsx';
 import { saveFile } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
+import { formatTime } from '../../../components/format.tsx';
 import { Notice } from '../../../components/notice.tsx';
+import { timeZone } from '../../../components/time-zone.ts';
 import { type Form, useForm } from '../../../components/use-form.ts';
 import { newAgeKey } from './age-key.ts';
 import { BACKUPS_KEY, type BackupPlan } from './backup-status.tsx';
+
+const HOURS = Array.from({ length: 24 }, (_, hour) => hour);
+
+/** The plan is stored in UTC, so its local time moves with daylight saving time. */
+export function hourText(hourUtc: number): string {
+  const local = formatTime(new Date().setUTCHours(hourUtc, 0, 0, 0), { timeStyle: 'short' });
+  return timeZone() === 'UTC' ? `${local} UTC` : `${local} ${timeZone()} (${hourUtc}:00 UTC)`;
+}
 
 const INTERVALS_HOURS = [1, 6, 12, 24, 168, 0] as const;
 
@@ -76,7 +86,11 @@ export function PlanDialog({ plan, onClose }: { plan: BackupPlan | null; onClose
         {...form.parsed('everyHours', Number)}
       />
       {everyHours > 1 && (
-        <NumberField label={t('backup.field.atHourUtc')} min={0} max={23} {...form.field('atHourUtc')} />
+        <NativeSelect
+          label={t('backup.field.atHourUtc')}
+          data={HOURS.map((hour) => ({ value: String(hour), label: hourText(hour) }))}
+          {...form.parsed('atHourUtc', Number)}
+        />
       )}
       <NumberField
         label={t('backup.field.keepDays')}

@@ -7,11 +7,13 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { SecondaryButton } from '../../../components/buttons.tsx';
+import { badgeColumn } from '../../../components/columns.tsx';
 import { RadioGroupField } from '../../../components/fields.tsx';
 import { fileAsBase64, requireUploadable } from '../../../components/files.ts';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '../../../components/format.tsx';
 import { Card, PageHeader } from '../../../components/layout.tsx';
+import { DataTable } from '../../../components/lists.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { BodyText, LongText, StatusBadge } from '../../../components/text.tsx';
@@ -127,13 +129,21 @@ function SharedCertificate({ shared }: { shared: NonNullable<ServerRow['shared']
       {shared.source !== 'none' && <BodyText>{t(`servers.source.${shared.source}`)}</BodyText>}
       <CertificateFacts {...shared} />
       {shared.isKeyExposed && <Notice tone="warn">{t('servers.keyExposed')}</Notice>}
-      {shared.gateways.map(({ name, state, problem }) => (
-        <Group key={name} gap="xs">
-          <BodyText>{name}</BodyText>
-          <StatusBadge tone={STATE_TONES[state]}>{t(`servers.state.${state}`)}</StatusBadge>
-          {problem !== '' && <LongText>{problem}</LongText>}
-        </Group>
-      ))}
+      <DataTable<(typeof shared.gateways)[number]>
+        bare
+        name={t('servers.scope.shared')}
+        rows={shared.gateways}
+        columns={[
+          { label: t('backup.column.gateway'), value: (row) => row.name },
+          badgeColumn(
+            t('list.state'),
+            (row) => t(`servers.state.${row.state}`),
+            (row) => STATE_TONES[row.state],
+          ),
+          { label: t('list.details'), value: (row) => row.problem },
+        ]}
+        rowKey={(row) => row.name}
+      />
     </>
   );
 }

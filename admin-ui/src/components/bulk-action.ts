@@ -1,0 +1,36 @@
+/** Runs an action on each selected row and reports how many succeeded. */
+
+import i18next from 'i18next';
+import { isApiError } from '../api/client.ts';
+import { errorText } from '../api/error-text.ts';
+import { toast } from './toast.tsx';
+
+const FAILURES_SHOWN = 3;
+
+/** A failure does not stop the other rows. If all of them fail, the first error is thrown. Resolves to the results of the others. */
+export async function runForEach<Row, Result>(
+  rows: readonly Row[],
+  nameOf: (row: Row) => string,
+  run: (row: Row) => Promise<Result>,
+): Promise<Result[]> {
+  const { t } = i18next;
+  const results: Result[] = [];
+  const failures: { name: string; error: unknown }[] = [];
+  for (const row of rows) {
+    try {
+      results.push(await run(row));
+    } catch (error) {
+      // The operator has declined to re-authenticate, and would be asked again for every row.
+      const isDeclined = isApiError(error) && error.data?.refusal === 'needs-confirmation';
+      failures.push({ name: nameOf(row), error });
+      if (isDeclined) break;
+    }
+  }
+  if (failures[0] && results.length === 0) throw failures[0].error;
+  const summary = t('list.done', { done: results.length, total: rows.length });
+  const reasons = failures
+    .slice(0, FAILURES_SHOWN)
+    .map(({ name, error }) => `${name}: ${errorText(error, t)}`);
+  if (rows.length > 1) toast([summary, ...reasons].join(' '), failures.length > 0 ? 'warn' : undefined);
+  return results;
+}

@@ -1,0 +1,48 @@
+/** The button that deals with an expiring item: it renews the item, imports a successor or leads to the right page. */
+
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { ExpiringRow } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
+import { dialogTexts, ReasonButton } from '../../../components/form-dialog.tsx';
+import { ButtonLink } from '../../../components/links.tsx';
+
+const PAGES = {
+  'server-file': { to: '/system/certificates', needs: 'serverCertificates.list', label: 'replace' },
+  'own-server': { to: '/system/certificates', needs: 'serverCertificates.list', label: 'replace' },
+  'cloud-certificate': { to: '/mail-flow/cloud', needs: 'cloud.list', label: 'replace' },
+  'own-authority': { to: '/certificates/authorities', needs: 'authorities.list', label: 'renew' },
+  'own-list': { to: '/certificates/authorities', needs: 'authorities.list', label: 'renew' },
+} as const;
+
+export function RemedyButton({ row, onImport }: { row: ExpiringRow; onImport(): void }) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { what, id, name, isImported } = row;
+  const texts = (label: string) => ({
+    children: t(`ending.${label}`),
+    'aria-label': `${t(`ending.${label}`)}: ${name}`,
+  });
+  if (what in PAGES) {
+    const { to, needs, label } = PAGES[what as keyof typeof PAGES];
+    return can(needs) && <ButtonLink variant="default" size="compact-sm" to={to} {...texts(label)} />;
+  }
+  const isOpenPgp = what === 'own-openpgp' && !isImported;
+  if (what !== 'own-certificate' && !isOpenPgp)
+    return can('certificates.import') && <RowButton onClick={onImport} {...texts('importOne')} />;
+  if (!can(isOpenPgp ? 'certificates.renewKey' : 'certificates.createKeys')) return null;
+  return (
+    <ReasonButton
+      button={<RowButton {...texts('renew')} />}
+      {...dialogTexts(t, isOpenPgp ? 'decision.renew' : 'ending.reissue', { name })}
+      needsReason={isOpenPgp}
+      onConfirm={(reason) =>
+        isOpenPgp
+          ? api.certificates.renewKey.mutate({ id: id ?? '', reason })
+          : api.certificates.createKeys.mutate({ address: name, technology: 'smime', reason })
+      }
+      invalidates={[['certificates']]}
+    />
+  );
+}

@@ -1,0 +1,62 @@
+/** The actions on several selected certificates and keys: export, trust and distrust. */
+
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { CertificateRow } from '../../../api/types.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { actionProps, RowButton } from '../../../components/buttons.tsx';
+import { saveBlob } from '../../../components/files.ts';
+import { toastError } from '../../../components/toast.tsx';
+import { useAction } from '../../../components/use-action.ts';
+import { BulkTrustButton } from '../trust-button.tsx';
+
+interface SelectionProps {
+  readonly rows: readonly CertificateRow[];
+  nameOf(row: CertificateRow): string;
+  onDone(): void;
+}
+
+const FILES = [
+  { technology: 'smime', format: 'pem', fileName: 'certificates.pem' },
+  { technology: 'openpgp', format: 'openpgp-armored', fileName: 'openpgp-keys.asc' },
+] as const;
+
+/** Saves the public parts, in one file for each technology. Nothing is saved unless all of them could be fetched. */
+async function exportRows(rows: readonly CertificateRow[]): Promise<void> {
+  const files = await Promise.all(
+    FILES.map(async ({ technology, format, fileName }) => {
+      const ids = rows.filter((row) => row.technology === technology).map(({ id }) => id);
+      return {
+        fileName,
+        parts: await Promise.all(ids.map((id) => api.certificates.export.query({ id, format }))),
+      };
+    }),
+  );
+  for (const { fileName, parts } of files)
+    if (parts.length > 0) saveBlob(fileName, new Blob(parts.map(({ base64 }) => atob(base64))));
+}
+
+export function SelectionActions({ rows, nameOf, onDone }: SelectionProps) {
+  const { t } = useTranslation();
+  const can = useCan();
+  const saving = useAction(() => exportRows(rows).catch(toastError));
+  const changeable = (trust: CertificateRow['trust']) =>
+    rows
+      .filter((row) => !row.revoked && row.trust !== trust && !(trust === 'distrusted' && row.kind === 'own'))
+      .map((row) => ({ id: row.id, name: nameOf(row) }));
+  return (
+    <>
+      {can('certificates.export') && <RowButton {...actionProps(saving)}>{t('export.action')}</RowButton>}
+      {can('certificates.setTrust') &&
+        (['trusted', 'distrusted'] as const).map((trust) => (
+          <BulkTrustButton
+            key={trust}
+            items={changeable(trust)}
+            trust={trust}
+            procedure={api.certificates.setTrust}
+            onDone={onDone}
+          />
+        ))}
+    </>
+  );
+}
