@@ -24,10 +24,15 @@ describe('the approvals page', () => {
   it('shows a pending request and approves it with a reason', async () => {
     await page.goto(`${web.url}/approvals`);
     await page.getByText('Anna has a new laptop').waitFor();
-    await page.getByRole('button', { name: 'Approve' }).click();
+    await page.getByRole('button', { name: 'Approve', exact: true }).click();
+    await page.getByRole('dialog').getByText('Anna has a new laptop').waitFor();
     await page.getByLabel('Reason').fill('he showed me the laptop');
     await page.getByRole('dialog').getByRole('button', { name: 'Approve' }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await stage.check('approvals');
+    await page.getByRole('cell', { name: 'Anna has a new laptop' }).click();
     await page.getByText('he showed me the laptop').waitFor();
+    await page.keyboard.press('Escape');
     assert.equal(web.state.commands.at(-1)?.name, 'approve request');
   });
 
@@ -80,8 +85,8 @@ describe('the approvals page', () => {
     for (let n = 3; n <= 11; n++)
       web.state.operators.set(`desk-${n}`, { ...admin, id: `desk-${n}`, name: '' });
     await page.reload();
-    await page.getByLabel('Sort by').selectOption('-0');
-    await page.getByLabel('Search').fill('desk-1');
+    await page.getByRole('button', { name: 'Username' }).dblclick();
+    await page.getByRole('main').getByLabel('Search').fill('desk-1');
     await page.getByText('desk-9').waitFor({ state: 'detached' });
     assert.deepEqual(await page.getByText(/^desk-/).allTextContents(), ['desk-11', 'desk-10']);
     await stage.accessible('a long list');
@@ -100,6 +105,10 @@ describe('the approvals page', () => {
     const about = { custodians: 'anna@example.org', mails: '4711' };
     Object.assign(web.state.approvals.rows[0] ?? {}, { act: 'decrypt-archive', about });
     await page.goto(`${web.url}/approvals`);
+    await page
+      .getByRole('table')
+      .getByRole('button', { name: /^Decrypt/ })
+      .click();
     await page.getByText('Messages: 4711').waitFor();
     assert.equal(await page.getByRole('link', { name: '4711' }).count(), 0);
   });

@@ -43,7 +43,8 @@ describe('the internal CA page', () => {
       ['Generate OpenPGP keys', 'Generate keys', 'renew openpgp of example.org'],
       ['Retire', 'Retire', 'retire example.org'],
     ] as const) {
-      await page.getByRole('button', { name: button, exact: true }).first().click();
+      await page.getByRole('button', { name: 'Actions for example.org' }).click();
+      await page.getByRole('menuitem', { name: button, exact: true }).click();
       await page.getByLabel('Reason').fill('a new partner');
       await stage.accessible(command);
       await page.getByRole('dialog').getByRole('button', { name: action, exact: true }).click();
@@ -97,7 +98,7 @@ describe('the internal CA page', () => {
     await stage.accessible('profile');
     await stage.shot('profile');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
-    await page.getByText(/365 days · RSA 3072 .* ML-KEM-768 \+ ML-DSA-65/).waitFor();
+    await page.getByRole('row', { name: /365 RSA 3072 .* ML-KEM-768 \+ ML-DSA-65/ }).waitFor();
   });
 
   it('connects an external CA and requests a certificate from it', async () => {
@@ -111,7 +112,7 @@ describe('the internal CA page', () => {
     await stage.accessible('connect a CA');
     await stage.shot('connect a CA');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
-    await page.getByText('Certificates: 12 · pending: 1').waitFor();
+    await page.getByRole('row', { name: /est\/mail 12 1 / }).waitFor();
     await page.getByRole('button', { name: 'Request certificate', exact: true }).click();
     await page.getByLabel('User’s address').fill('alice@example.org');
     await page.getByLabel('Reason').fill('does it work?');
@@ -151,18 +152,19 @@ describe('the internal CA page', () => {
     await page.getByLabel('Reason').fill('contract 14');
     await stage.accessible('connect DigiCert');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
-    await page.getByText('https://www.digicert.com').waitFor();
+    await page.getByRole('table', { name: 'External CA' }).getByText('https://www.digicert.com').click();
     await page.getByText('Product: secure_email_mailbox').waitFor();
     await page.getByText('Orders this month: 13 of 100').waitFor();
     await page
       .getByText(/^Every sender, at first use · .*: Sign with the built-in CA · Revoke at the CA$/)
       .waitFor();
-    await page.getByText('serial number 1c9e07d2').scrollIntoViewIfNeeded();
+    await page.keyboard.press('Escape');
+    await page.getByText('1c9e07d2').scrollIntoViewIfNeeded();
     await stage.shot('an outstanding revocation');
     await page.getByRole('button', { name: 'Mark as revoked' }).click();
     await page.getByLabel('Reason').fill('revoked in the portal');
     await page.getByRole('dialog').getByRole('button', { name: 'Mark as revoked' }).click();
-    await page.getByText('serial number 1c9e07d2').waitFor({ state: 'detached' });
+    await page.getByText('1c9e07d2').waitFor({ state: 'detached' });
   });
 
   it('reissues all certificates, with progress and a pause', async () => {
@@ -197,6 +199,23 @@ describe('the internal CA page', () => {
     await stage.shot('move keys into the HSM');
     await dialog.getByRole('button', { name: 'Move keys', exact: true }).click();
     await page.getByText('Keys moved into the HSM: 1 of 2.').waitFor();
+  });
+
+  it('says so if its cards cannot be loaded', async () => {
+    await page.route(/domainKeys\.list|issuance\.|issuers\.|residentKeys\.|authorities\.requests/, (route) =>
+      route.abort(),
+    );
+    await page.reload();
+    for (const name of [
+      'Domain and company keys',
+      'Certificate profiles',
+      'External CA',
+      'Not yet revoked by the CA',
+    ])
+      await page.getByRole('region', { name, exact: true }).getByText('Cannot reach the gateway').waitFor();
+    await page.unrouteAll();
+    await page.reload();
+    await page.getByRole('table', { name: 'Certificate profiles' }).waitFor();
   });
 
   it('fits a phone', async () => {

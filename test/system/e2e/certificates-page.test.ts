@@ -50,9 +50,64 @@ describe('the keys and certificates page', () => {
     };
     web.state.certificates.set(server.id, { ...any!, ...server });
     await page.goto(`${web.url}/certificates`);
-    const line = page.getByRole('link', { name: 'gateway.example.org' });
-    assert.match((await line.textContent()) ?? '', /RSA 3072 · until /);
+    const cells = page.getByRole('row', { name: 'gateway.example.org' }).getByRole('cell');
+    await cells.first().waitFor();
+    assert.deepEqual((await cells.allTextContents()).slice(1, 4), [
+      'gateway.example.org',
+      'S/MIME certificate',
+      '',
+    ]);
     web.state.certificates.delete(server.id);
+  });
+
+  it('warns of a certificate that expires in nine days, and sorts on the server', async () => {
+    const usable = [...web.state.certificates.values()].find((row) => row.usable && row.kind === 'partner')!;
+    const soon = {
+      id: `smime/${'6e'.repeat(32)}`,
+      addresses: ['soon@partner.example'],
+      notAfterMs: Date.now() + 9 * 86_400_000,
+    };
+    web.state.certificates.set(soon.id, { ...usable, ...soon });
+    await page.reload();
+    const badge = page.getByRole('row', { name: 'soon@partner.example' }).getByText('expires in 9 days');
+    assert.equal(await badge.getAttribute('data-tone'), 'warn');
+    await stage.check('certificates');
+    await stage.readableInDark('certificates');
+    const sorted = page.waitForResponse(
+      (response) => response.ok() && /order%22%3A%22issuer/.test(response.url()),
+    );
+    await page.getByRole('button', { name: 'Issuer' }).click();
+    await sorted;
+  });
+
+  it('exports a selection, and reports which of its rows could not be distrusted', async () => {
+    await page.getByRole('checkbox', { name: 'soon@partner.example' }).check();
+    await page.getByRole('checkbox', { name: 'petra@partner.example' }).first().check();
+    const selection = page.getByRole('region', { name: 'Selection' });
+    const download = page.waitForEvent('download');
+    await selection.getByRole('button', { name: 'Export' }).click();
+    assert.equal((await download).suggestedFilename(), 'certificates.pem');
+    await selection.getByRole('button', { name: 'Distrust' }).click();
+    await page.getByRole('dialog').getByText('6e6e 6e6e').waitFor();
+    const before = new Map(web.state.certificates);
+    web.state.certificates.delete(`smime/${'6e'.repeat(32)}`);
+    await stage.confirm('Distrust');
+    await page.getByText(/^1 of 2 done\. soon@partner\.example/).waitFor();
+    for (const id of web.state.certificates.keys()) web.state.certificates.set(id, before.get(id)!);
+  });
+
+  it('lists what needs an operator first, and folds away what renews itself', async () => {
+    await page.goto(`${web.url}/certificates/ending`);
+    await page
+      .getByRole('table', { name: 'Needs your attention' })
+      .getByRole('link', { name: /^Replace: / })
+      .waitFor();
+    const automatic = page.getByRole('table', { name: 'Renewed automatically' });
+    assert.equal(await automatic.count(), 0);
+    await page.getByRole('button', { name: 'Renewed automatically' }).click();
+    await automatic.waitFor();
+    assert.equal(await automatic.locator('[data-tone=warn]').count(), 0);
+    await stage.check('expiring');
   });
 
   it('changes trust with a reason, and downloads an export', async () => {
@@ -97,15 +152,20 @@ describe('the keys and certificates page', () => {
   });
 
   it('shows a new certificate next to the one in use, and takes the decision there', async () => {
-    await page.goto(`${web.url}/certificates/conflicts`);
-    const petra = page.getByRole('region', { name: 'petra@partner.example' });
-    await petra.getByText('5f5f 5f5f').waitFor();
+    await page.goto(`${web.url}/certificates`);
+    await page.getByRole('link', { name: 'Review now' }).click();
+    await page.getByRole('table', { name: 'Unknown CAs seen in signed mail' }).waitFor();
+    await page.getByRole('button', { name: 'petra@partner.example' }).click();
+    await page.getByRole('dialog').getByText('5f5f 5f5f 5f5f').waitFor();
+    await stage.check('conflict');
+    await page.keyboard.press('Escape');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
     await shot('conflicts');
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('conflicts');
     await page.setViewportSize(DESK);
     await page
-      .getByRole('region', { name: 'lea@liberty.example' })
+      .getByRole('row', { name: 'lea@liberty.example' })
       .getByRole('button', { name: 'Use new key' })
       .click();
     await page.getByLabel('Reason').fill('she read it out to me');

@@ -4,6 +4,7 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
@@ -14,6 +15,7 @@ import { degraded, glanceOf, pairWithWitness, single } from '../../support/node/
 import { healthy } from '../../support/node/admin/server/demo-ports.ts';
 import { PASSWORD, type RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { journals } from '../../support/node/admin/server/trace-fixture.ts';
+import { chooseFor, isOffered } from './member-menu.ts';
 import { DESK, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const COPIES: ShadowCounts = {
@@ -175,7 +177,7 @@ describe('the cluster page', () => {
     web.state.cluster = degraded['gateway-gone'];
     await page.setViewportSize(NARROW);
     await page.goto(`${web.url}/cluster`);
-    await page.getByRole('button', { name: 'Remove gw-3' }).click();
+    await chooseFor(page, 'gw-3', 'Remove');
     await page.getByText('gw-3 stops accepting mail').waitFor();
     const remove = page.getByRole('dialog').getByRole('button', { name: 'Remove', exact: true });
     await page.getByLabel('Reason').fill('an old machine');
@@ -223,10 +225,11 @@ describe('the cluster page', () => {
   it('drains a gateway that remains a member', async () => {
     web.state.cluster = pairWithWitness;
     await page.goto(`${web.url}/cluster`);
-    await page.getByRole('button', { name: 'Drain gw-2' }).click();
+    await chooseFor(page, 'gw-2', 'Drain');
     await page.getByLabel('Reason').fill('new disk');
     await page.getByRole('dialog').getByRole('button', { name: 'Drain' }).click();
-    await page.getByRole('button', { name: 'Drain gw-2' }).waitFor({ state: 'detached' });
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    assert.equal(await isOffered(page, 'gw-2', 'Drain'), false);
     assert.equal(web.state.cluster.departure?.aim, 'empty');
   });
 

@@ -55,7 +55,7 @@ describe('the first minute', () => {
     await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage });
   }
 
-  const row = (text: string | RegExp) => page.locator('button.sg-row-button').filter({ hasText: text });
+  const row = (text: string | RegExp) => page.locator('tbody tr').filter({ hasText: text });
   const source = () =>
     page
       .getByLabel('Source')
@@ -106,7 +106,7 @@ describe('the first minute', () => {
     await page.getByText(SECRET).waitFor();
     assert.ok(!(await source()).includes(SECRET));
     await page.getByRole('button', { name: 'Send encrypted reply' }).click();
-    await row(/bob\+pgp@partner\.example → alice/).click();
+    await row(/bob\+pgp@partner\.example\s*alice/).click();
     await page
       .getByRole('status')
       .getByText('Valid signature of the sender: bob+pgp@partner.example')

@@ -32,8 +32,15 @@ describe('the domain key discovery page', () => {
     await stage.check('domain key discovery');
     await stage.readableInDark('domain key discovery');
     const oldKey = page.getByText(`Signing key:${' a1a1'.repeat(16)}`);
+    const details = page.getByRole('row', { name: 'pending review' }).getByRole('button').first();
+    const domain = (await details.textContent()) ?? '';
+    await details.click();
     await oldKey.waitFor();
+    await page.keyboard.press('Escape');
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
     await confirm('Approve');
+    await page.getByRole('button', { name: domain }).click();
+    await page.getByRole('dialog').getByText('Signing key:').waitFor();
     await oldKey.waitFor({ state: 'detached' });
   });
 

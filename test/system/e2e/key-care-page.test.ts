@@ -23,8 +23,7 @@ describe('the key store', () => {
 
   it('offers a CA that arrived with signed mail, with its fingerprint', async () => {
     await page.goto(`${web.url}/certificates/trusted`);
-    const row = page.getByRole('region', { name: 'Verwaltungs-PKI Ausstellende Stelle 7' });
-    await row.getByText('d4d4 d4d4').waitFor();
+    const row = page.getByRole('row', { name: 'Verwaltungs-PKI Ausstellende Stelle 7' });
     await row.getByRole('button', { name: 'Trust' }).click();
     await page.getByRole('dialog').getByText('d4d4 d4d4').waitFor();
     await page.getByLabel('Reason').fill('read out by their office');

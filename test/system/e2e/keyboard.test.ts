@@ -113,7 +113,7 @@ describe('the admin UI by keyboard alone', () => {
   it('returns the focus to a button that was busy', async () => {
     await open('Demo mailbox');
     await keys.press(button('Send with OpenPGP'));
-    await page.locator('.sg-row-button').first().waitFor();
+    await page.locator('tbody tr').first().waitFor();
     await keys.rest(button('Send with OpenPGP'));
   });
 

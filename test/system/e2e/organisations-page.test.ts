@@ -57,7 +57,10 @@ describe('the admin UI with two organisations', () => {
     await page.setViewportSize(DESK);
     await stage.accessible('organisations');
     await stage.shot('organisations');
-    await page.getByRole('group', { name: 'clinic' }).getByRole('button', { name: 'Assign domain' }).click();
+    await page
+      .getByRole('row', { name: /^clinic/ })
+      .getByRole('button', { name: 'Assign domain' })
+      .click();
     await page.getByRole('dialog').getByRole('combobox').selectOption('town.example');
     await stage.confirm('Assign domain');
     assert.deepEqual(organisations.get('clinic')?.domains, ['town.example']);
@@ -69,7 +72,7 @@ describe('the admin UI with two organisations', () => {
     await stage.confirm('Set organisation');
     assert.equal(operators.get('otto')?.organisation, 'clinic');
     await page.getByRole('link', { name: 'Organisations' }).click();
-    await page.getByRole('group', { name: 'town' }).getByRole('button', { name: 'Remove' }).click();
+    await page.getByRole('row', { name: /^town/ }).getByRole('button', { name: 'Remove' }).click();
     await stage.confirm('Remove');
     assert.deepEqual([...organisations.keys()], ['first', 'clinic']);
   });

@@ -1,8 +1,10 @@
 /** The Cluster page of a pair in a real browser: a switchover, and the choice for a cut-off site. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { pairWithWitness } from '../../support/node/admin/server/demo-cluster.ts';
 import { demoSetup } from '../../support/node/admin/server/demo-setup.ts';
+import { chooseFor, isOffered } from './member-menu.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const [first, second] = [pairWithWitness.members[0]!, pairWithWitness.members[1]!];
@@ -30,18 +32,20 @@ describe('the cluster page of a pair', () => {
     const { page, web } = stage;
     web.state.cluster = pair;
     await page.goto(`${web.url}/cluster`);
-    const button = page.getByRole('button', { name: 'Make voter' });
-    await button.waitFor();
+    assert.ok(await isOffered(page, 'gw-2', 'Make voter'));
     await stage.check('pair');
     await page.setViewportSize(PHONE);
-    await button.click();
+    await chooseFor(page, 'gw-2', 'Make voter');
     await page.getByText('gw-2 becomes the voter, and gw-1 becomes its standby').waitFor();
     await stage.confirm('Make voter');
     await page.getByText('Switchover to gw-2 in progress').waitFor();
     await stage.readableInDark('switchover');
     await page.setViewportSize(DESK);
     assert.equal(web.state.commands.at(-1)?.name, `switch over to ${second.node}`);
-    assert.deepEqual([await button.count(), await page.getByText('gw-2 is now the voter').count()], [0, 0]);
+    assert.deepEqual(
+      [await isOffered(page, 'gw-2', 'Make voter'), await page.getByText('gw-2 is now the voter').count()],
+      [false, 0],
+    );
     web.state.cluster = { ...pair, members: [{ ...first, ...standby }, second] };
     await page.getByText('gw-2 is now the voter').first().waitFor();
   });

@@ -5,12 +5,14 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { ClusterMemberRow } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { degraded, newcomer, pairWithWitness } from '../../support/node/admin/server/demo-cluster.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
+import { chooseFor, isOffered } from './member-menu.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 
 const LOST = 'gw-3-0000000a';
@@ -49,8 +51,8 @@ describe('a replacement on the cluster page', () => {
     web.state.cluster = { ...three, warnings: [], progress: [], divergences: [] };
     const from = web.state.commands.length;
     await page.goto(`${web.url}/cluster`);
-    assert.equal(await page.getByRole('button', { name: 'Replace gw-1' }).count(), 0, 'itself');
-    await page.getByRole('button', { name: 'Replace gw-3' }).click();
+    assert.equal(await isOffered(page, 'gw-1', 'Replace'), false, 'itself');
+    await chooseFor(page, 'gw-3', 'Replace');
     await page.getByText('The new gateway joins with a join token').waitFor();
     await page.getByText('gw-3 is permanently removed').waitFor();
     await stage.check('replace', NARROW);
@@ -63,7 +65,7 @@ describe('a replacement on the cluster page', () => {
     await page.keyboard.press('Escape');
     await dialog().waitFor({ state: 'detached' });
     await page.getByText('Reason: disk broken').waitFor();
-    assert.equal(await page.getByRole('button', { name: 'Replace gw-2' }).count(), 0, 'one at a time');
+    assert.equal(await isOffered(page, 'gw-2', 'Replace'), false, 'one at a time');
     await stage.check('replace-notice', NARROW);
 
     joins({ ...newcomer, engine: null, alive: false, behind: null });
@@ -89,7 +91,7 @@ describe('a replacement on the cluster page', () => {
     web.state.drain = { ...web.state.drain, draining: false, left: 5, handedOver: 0 };
     const from = web.state.commands.length;
     await page.goto(`${web.url}/cluster`);
-    await page.getByRole('button', { name: 'Replace gw-3' }).click();
+    await chooseFor(page, 'gw-3', 'Replace');
     await page.getByText('gw-4 is online, has the full event log').waitFor();
     await begin('gw-3', 'an old machine');
     await dialog().getByText('5 messages remaining').waitFor();
@@ -113,7 +115,7 @@ describe('a replacement on the cluster page', () => {
     const witness = pairWithWitness.members[2]!;
     const from = web.state.commands.length;
     await page.goto(`${web.url}/cluster`);
-    await page.getByRole('button', { name: 'Replace witness-1' }).click();
+    await chooseFor(page, 'witness-1', 'Replace');
     await page.getByText('in the meantime, one gateway votes').waitFor();
     await begin('witness-1', 'moved to Bremen');
     await dialog().getByText('Waiting for the new witness').waitFor();
@@ -132,7 +134,7 @@ describe('a replacement on the cluster page', () => {
   it('is cancelled with a reason', async () => {
     web.state.cluster = { ...three, warnings: [], progress: [], divergences: [] };
     await page.goto(`${web.url}/cluster`);
-    await page.getByRole('button', { name: 'Replace gw-3' }).click();
+    await chooseFor(page, 'gw-3', 'Replace');
     await begin('gw-3', 'disk broken');
     await page.keyboard.press('Escape');
     await page.getByRole('button', { name: 'Cancel replacement' }).click();
@@ -141,7 +143,7 @@ describe('a replacement on the cluster page', () => {
     await dialog().getByRole('button', { name: 'Cancel replacement' }).click();
     await page.getByText('Replacement cancelled').waitFor();
     assert.deepEqual(commands(-1), ['replacement ended: it is back']);
-    await page.getByRole('button', { name: 'Replace gw-3' }).waitFor();
+    assert.ok(await isOffered(page, 'gw-3', 'Replace'));
   });
 
   it('cancels a new generation while that is still possible', async () => {

@@ -88,7 +88,7 @@ describe('signing in to the admin UI', () => {
     await stage.check('sign-in-account');
     await press('Sign out');
     await press('Use a passkey');
-    await page.getByText(/admin · .* · passkey/).waitFor();
+    await page.getByRole('row', { name: /admin passkey/ }).waitFor();
     await press('Sign out');
     await page.locator('input[autocomplete=username]').fill('admin');
     await page.locator('input[autocomplete=current-password]').fill(PASSWORD);
@@ -120,7 +120,10 @@ describe('signing in to the admin UI', () => {
     await press('Continue with Staff');
     await page.getByLabel('Who').fill('u-7');
     await page.keyboard.press('Enter');
-    await page.getByText(/nora · .* · identity provider/).waitFor();
+    await page
+      .getByRole('table', { name: 'Sessions' })
+      .getByRole('row', { name: /nora identity provider/ })
+      .waitFor();
 
     await press('admin: Remove 2FA method');
     await withReason('Remove 2FA method');

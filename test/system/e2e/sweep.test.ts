@@ -31,7 +31,7 @@ const SHOWS: Readonly<Record<string, string>> = {
   '/certificates': 'petra@partner.example',
   '/certificates/$technology/$fingerprint': 'Partner Mail CA',
   '/certificates/authorities': 'Example Mail CA',
-  '/certificates/trusted': 'd4d4 d4d4',
+  '/certificates/trusted': 'Verwaltungs-PKI Ausstellende Stelle 7',
   '/certificates/ending': 'replace the file on disk',
   '/certificates/import': '1234 files processed',
   '/mail-flow/cloud': 'Exchange Online (Microsoft 365)',

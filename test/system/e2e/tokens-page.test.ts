@@ -27,10 +27,12 @@ it('creates a token with a chosen scope, shows it once, and revokes it', async (
   await dialog.getByText(/^sgt_/).waitFor();
   await page.keyboard.press('Escape');
   await page.getByText(/^sgt_/).waitFor({ state: 'detached' });
-  await page.getByText(/by admin .* people:read/).waitFor();
+  await page.getByRole('row', { name: /admin people:read/ }).waitFor();
   await stage.check('tokens');
 
-  await page.getByRole('button', { name: 'Revoke: hr-' }).click();
+  await page.getByRole('button', { name: 'Revoke: hr-' }).waitFor();
+  await page.getByRole('checkbox', { name: 'hr-' }).check();
+  await page.getByRole('button', { name: 'Revoke', exact: true }).click();
   await page.getByLabel('Reason').fill('not needed');
   await dialog.getByRole('button', { name: 'Revoke' }).click();
   await page.getByText('revoked', { exact: true }).waitFor();

@@ -63,7 +63,7 @@ export function MailboxPage() {
                       value: (row) => row.subject || t('mailbox.noSubject'),
                       fit: 'truncate',
                     },
-                    { label: t('list.sender'), value: (row) => row.sender, hidden: true },
+                    { label: t('list.sender'), value: (row) => row.sender, fit: 'truncate' },
                     {
                       label: t('list.recipient'),
                       value: (row) => row.recipients.join(', '),

@@ -16,7 +16,7 @@ import { ErrorNotice, Notice } from '../../components/notice.tsx';
 import { type Period, PeriodSelect } from '../../components/period-select.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
 import { BodyText } from '../../components/text.tsx';
-import { PendingCasNotice, PublicRootsNotice } from '../certificates/trust-notices.tsx';
+import { PendingNotice, PublicRootsNotice } from '../certificates/trust-notices.tsx';
 import { AlertLink, AlertList } from '../system/alerts/alert-text.tsx';
 import { BackupCard } from '../system/backup/backup-status.tsx';
 import { useSetup } from '../system/setup/use-setup.ts';
@@ -54,7 +54,7 @@ export function OverviewPage() {
           <Stack gap="md">
             {!query.error && <Health overview={overview} />}
             <AlertList alarms={overview.alarms} />
-            <PendingCasNotice />
+            <PendingNotice />
             {can('publicRoots.configure') && <PublicRootsNotice offerOnly />}
             {session.mailbox && can('setup.carryOut') && <SetupOffer />}
             {session.mailbox && can('mailbox.list') && <FirstSteps />}

@@ -24,6 +24,7 @@ import { SidePanel } from '../../../components/side-panel.tsx';
 import { BodyText, Caption, LongText } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
+import { formatFingerprint } from '../certificate-text.ts';
 import { noteText } from '../note-text.ts';
 import { EntryDetails, OUTCOME_TONES } from '../report-list.tsx';
 
@@ -233,8 +234,8 @@ function ImportReportRows({ entries, hiddenCount }: { entries: readonly Entry[];
           { label: t('importMany.fileColumn'), value: (row) => row.file },
           {
             label: t('certificate.fingerprint'),
-            value: (row) => row.about?.fingerprint ?? null,
-            hidden: true,
+            value: (row) => formatFingerprint(row.about?.fingerprint ?? ''),
+            fit: 'truncate',
           },
           badgeColumn(
             t('list.state'),

@@ -1,11 +1,10 @@
 /** Our domains: publishing their keys, the DNS records for that, and withdrawal. */
 
 import { Group, Stack } from '@mantine/core';
-import type { UseMutationResult } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import type { DiscoveryFindings, DiscoveryState } from '../../../api/types.ts';
+import type { DiscoveryState } from '../../../api/types.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { DomainLink } from '../../../components/address-link.tsx';
 import { CopyTextButton, DangerButton, RowButton, SecondaryButton } from '../../../components/buttons.tsx';
@@ -23,10 +22,12 @@ import { DISCOVERY, Findings, keysColumn, SigningKey } from './statement.tsx';
 type Publication = DiscoveryState['published'][number];
 type Step = 'publish' | 'replace' | 'withdraw';
 
+const useCheck = () => useAction((domain: string) => api.discovery.check.mutate({ domain }));
+
 export function PublishedCard({ state }: { state: DiscoveryState }) {
   const { t } = useTranslation();
   const { published, unpublished, hasKeyServer } = state;
-  const check = useAction((domain: string) => api.discovery.check.mutate({ domain }));
+  const check = useCheck();
   const rows = [...published.map(({ domain }) => domain), ...unpublished]
     .sort()
     .map((domain) => ({ domain, publication: published.find((one) => one.domain === domain) }));
@@ -66,7 +67,7 @@ interface DomainActionsProps {
   readonly domain: string;
   readonly publication: Publication | undefined;
   readonly hasKeyServer: boolean;
-  readonly check: UseMutationResult<DiscoveryFindings, Error, string>;
+  readonly check: ReturnType<typeof useCheck>;
 }
 
 function DomainActions({ domain, publication, hasKeyServer, check }: DomainActionsProps) {

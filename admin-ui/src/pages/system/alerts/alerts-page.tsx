@@ -16,6 +16,7 @@ import { SidePanel } from '../../../components/side-panel.tsx';
 import { BodyText, LongText, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
 import { AlertLink, alertText } from './alert-text.tsx';
 import { type Channel, ChannelDialog, ChannelTable } from './channel.tsx';
+import { LinkAddress } from './link-address.tsx';
 
 const REFRESH_MS = 15_000;
 
@@ -41,6 +42,7 @@ export function AlertsPage() {
             {(rows) => <ChannelTable channels={rows} onEdit={setEditing} onRemove={setRemoving} />}
           </QueryResult>
         </Surface>
+        {can('alarms.pageUrl') && <LinkAddress />}
         {can('alarms.history') && <AlertHistory />}
       </Stack>
       {editing !== null && (

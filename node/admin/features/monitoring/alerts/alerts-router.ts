@@ -14,6 +14,10 @@ export const alertsRouter = router({
     ctx.services.alarms.channels(),
   ),
 
+  pageUrl: read({ access: 'system', scope: 'gateway', past: false, discloses: 'nothing' }).query(({ ctx }) =>
+    ctx.services.alarms.pageUrl(),
+  ),
+
   setChannel: change({ access: 'system', scope: 'gateway', discloses: 'nothing' })
     .input(
       z.strictObject({

@@ -2,6 +2,7 @@
  * Reads alert channels from the read models and changes them through their decider. Webhook URLs and secrets are
  * encrypted by `keys`.
  */
+
 import { X509Certificate } from 'node:crypto';
 import {
   ALARM_CHANNELS_STREAM,
@@ -16,6 +17,7 @@ import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/
 import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
 import { syslogProblem } from '#node/platform/syslog/forward-log.ts';
+import { pageUrl } from './alert-messages.ts';
 import type { AlertMonitor, ChannelHealth } from './alert-monitor.ts';
 import { openWebhook, type Webhook } from './alert-senders.ts';
 import type { AlertRecord } from './alert-state.ts';
@@ -60,6 +62,8 @@ export function alertsService(deps: AlertsDeps) {
         const health = deps.past ? { sentAtMs: null, failure: null } : alertMonitor.health(channel);
         return { name, kind, target, least, ...health };
       }),
+    /** The address of the admin UI that links in alerts lead to. */
+    pageUrl: async (): Promise<{ readonly url: string }> => ({ url: pageUrl(deps.settings) }),
     /** Adds the channel, or updates the one with this name. */
     async setChannel(request: ChannelRequest, by: Actor) {
       const { name, kind, least } = request;

@@ -23,6 +23,7 @@ export function demoAlarms(nowMs: number): AlertsService {
     of: 'gateway',
   } as const;
   return {
+    pageUrl: async () => ({ url: 'https://gateway.example.org:8443' }),
     channels: async () => channels,
     async setChannel({ name, kind, least, target = '' }) {
       channels = [...without(name), { name, kind, least, target, sentAtMs: null, failure: null }];

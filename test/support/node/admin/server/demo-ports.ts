@@ -29,6 +29,7 @@ import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { replacementPlan, replacementRow } from '#node/cluster/membership/member/replacement-steps.ts';
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { explainRoute } from '#node/mail/routing/explain-route.ts';
+import { renewsItself } from '#node/pki/ca/expiries.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { demoAddress } from './demo-address.ts';
 import { demoAlarms } from './demo-alerts.ts';
@@ -672,7 +673,14 @@ export function demoPorts(state: DemoState): AdminServices {
         ];
         return paged(rows, page, pageRows);
       },
-      endings: async ({ page, pageRows }) => paged(demoEndings(NOW), page, pageRows),
+      endings: async ({ page, pageRows, renewal = 'all' }) =>
+        paged(
+          demoEndings(NOW).filter(
+            (row) => renewal === 'all' || renewsItself(row, NOW, false) === (renewal === 'automatic'),
+          ),
+          page,
+          pageRows,
+        ),
       ownerNotices: async () => ({ wanted: true }),
       chooseOwnerNotices: async ({ wanted }, by) => done(`owner notices ${wanted}`, by),
       recoverable: async ({ address }) => demoRecoverable(NOW, address),

@@ -1,0 +1,47 @@
+/** Where links in alerts lead, with an offer to change that to the address in the browser. */
+
+import { Group } from '@mantine/core';
+import { useQuery } from '@tanstack/react-query';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import { useCan } from '../../../auth/use-session.ts';
+import { RowButton } from '../../../components/buttons.tsx';
+import { dialogTexts, ReasonButton } from '../../../components/form-dialog.tsx';
+import { ErrorNotice } from '../../../components/notice.tsx';
+import { Hint } from '../../../components/text.tsx';
+import { toast } from '../../../components/toast.tsx';
+
+const REFRESH_MS = 5_000; // A change takes effect after a restart.
+
+export function LinkAddress() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { data, error } = useQuery({
+    queryKey: ['alarms', 'page-url'],
+    queryFn: () => api.alarms.pageUrl.query(),
+    refetchInterval: REFRESH_MS,
+  });
+  if (!data) return <ErrorNotice error={error} />;
+  const url = location.origin;
+  async function change(reason: string): Promise<void> {
+    const { kind, problem } = await api.settings.changeSystem.mutate({
+      entries: [{ name: 'alarms.pageUrl', value: url }],
+      reason,
+    });
+    if (problem !== '') toast(problem, 'warn');
+    else if (kind === 'restarting') toast(t('settings.restarting.title'));
+  }
+  return (
+    <Group gap="sm">
+      <Hint long>{t('alarms.link.current', { url: data.url })}</Hint>
+      {URL.parse(data.url)?.origin !== url && can('settings.changeSystem') && (
+        <ReasonButton
+          button={<RowButton>{t('alarms.link.action')}</RowButton>}
+          {...dialogTexts(t, 'alarms.link', { url })}
+          onConfirm={change}
+          invalidates={[['settings'], ['alarms', 'page-url']]}
+        />
+      )}
+    </Group>
+  );
+}
