@@ -19,6 +19,7 @@ const WITHOUT_COMMAND: Exceptions = {
   'the editor of the page turns its fields into YAML': 'policy.sourceOf',
   'the command finds the same answer by itself, also without a running page':
     'queue.explainRoute audit.difference',
+  'the page compares it with the address in the browser': 'alarms.pageUrl',
   'it decides which page shows an address': 'people.locate',
   'a command calls a procedure that does this and more':
     'people.get certificates.of queue.held queue.release queue.drop queue.actOnDomain cluster.remove directory.about',

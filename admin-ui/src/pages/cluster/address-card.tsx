@@ -8,11 +8,12 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ServiceAddressStatus } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
+import { RowButton, SecondaryButton } from '../../components/buttons.tsx';
 import { Card } from '../../components/layout.tsx';
+import { DataTable } from '../../components/lists.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { LoadFailure } from '../../components/query-result.tsx';
-import { BodyText, Caption, LongText, RowTitle, StatusBadge } from '../../components/text.tsx';
+import { BodyText, LongText, RowTitle, StatusBadge } from '../../components/text.tsx';
 import { RestartNotice, useSettings } from '../system/settings/settings-change.tsx';
 import {
   AddressDialog,
@@ -57,13 +58,42 @@ export function AddressCard() {
       {addresses.length > 0 && !isError && (
         <>
           {holders.length === 0 && <BodyText>{t('serviceAddress.unheld')}</BodyText>}
-          {gateways.map((row) => (
-            <GatewayRow
-              key={row.name}
-              row={row}
-              onEdit={mayChange && row.state ? () => setDialog(row) : null}
-            />
-          ))}
+          <DataTable<Row>
+            bare
+            name={t('serviceAddress.title')}
+            rows={gateways}
+            columns={[
+              {
+                label: t('list.name'),
+                value: ({ name, isThis }) => (isThis ? t('cluster.here', { name }) : name),
+                fit: 'nowrap',
+              },
+              { label: t('list.state'), value: (row) => describeState(row, t) },
+              {
+                label: t('list.address'),
+                value: (row) => (holds(row) ? t('serviceAddress.holds') : null),
+                render: (row) =>
+                  holds(row) && (
+                    <StatusBadge tone={isWell(row) ? 'good' : 'warn'}>
+                      {t('serviceAddress.holds')}
+                    </StatusBadge>
+                  ),
+              },
+              { label: t('list.details'), value: (row) => detailsOf(row, t) },
+            ]}
+            rowKey={(row) => row.name}
+            rowActions={(row) =>
+              mayChange &&
+              row.state && (
+                <RowButton
+                  aria-label={`${t('serviceAddress.edit')}: ${t('serviceAddress.gateway.title', { name: row.name })}`}
+                  onClick={() => setDialog(row)}
+                >
+                  {t('serviceAddress.edit')}
+                </RowButton>
+              )
+            }
+          />
         </>
       )}
       <Group gap="xs">
@@ -106,41 +136,18 @@ function describeState({ state }: Row, t: TFunction): string {
   return t(`serviceAddress.state.${state.isManaged ? (state.standing ?? 'off') : 'unmanaged'}`);
 }
 
-function GatewayRow({ row, onEdit }: { row: Row; onEdit: (() => void) | null }) {
-  const { t } = useTranslation();
-  const { name, isThis, state } = row;
-  const isWell =
-    state && !state.problem && state.withoutSmtp.length === 0 && (state.standing ?? 'ready') === 'ready';
-  return (
-    <Group justify="space-between" wrap="nowrap" align="flex-start" gap="sm">
-      <div style={{ minWidth: 0 }}>
-        <RowTitle long>{isThis ? t('cluster.here', { name }) : name}</RowTitle>
-        <LongText>{describeState(row, t)}</LongText>
-        {state?.interface && (
-          <Caption long>
-            {t('serviceAddress.facts', { device: state.interface, priority: state.priority })}
-          </Caption>
-        )}
-        {state?.unreachable.map((listener) => (
-          <Caption long key={`${listener.setting} ${listener.port}`}>
-            {t('serviceAddress.answersOnly', { ...listener })}
-          </Caption>
-        ))}
-      </div>
-      <Stack gap={4} align="flex-end" style={{ flexShrink: 0 }}>
-        {state && state.held.length > 0 && (
-          <StatusBadge tone={isWell ? 'good' : 'warn'}>{t('serviceAddress.holds')}</StatusBadge>
-        )}
-        {onEdit && (
-          <SecondaryButton
-            size="compact-xs"
-            aria-label={`${t('serviceAddress.edit')}: ${t('serviceAddress.gateway.title', { name })}`}
-            onClick={onEdit}
-          >
-            {t('serviceAddress.edit')}
-          </SecondaryButton>
-        )}
-      </Stack>
-    </Group>
-  );
+const holds = ({ state }: Row): boolean => state !== null && state.held.length > 0;
+
+const isWell = ({ state }: Row): boolean =>
+  state !== null &&
+  !state.problem &&
+  state.withoutSmtp.length === 0 &&
+  (state.standing ?? 'ready') === 'ready';
+
+function detailsOf({ state }: Row, t: TFunction): string {
+  const facts = state?.interface
+    ? [t('serviceAddress.facts', { device: state.interface, priority: state.priority })]
+    : [];
+  const limits = state?.unreachable.map((listener) => t('serviceAddress.answersOnly', { ...listener })) ?? [];
+  return [...facts, ...limits].join(' · ');
 }

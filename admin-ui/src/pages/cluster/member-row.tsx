@@ -1,16 +1,17 @@
 /**
- * The columns of a cluster member: its name, role, availability and log position. `engine` is its etcd. Its spool's epoch increases with each
+ * The columns and the menu of a cluster member. `engine` is its etcd. Its spool's epoch increases with each
  * takeover or hand-back.
  */
-import { PresenceBadge, presenceOf } from './cluster-state.tsx';
+
 import { IconArrowsExchange, IconReplace, IconTransferOut, IconTrash } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { ClusterMember, MemberSummary } from '../../api/types.ts';
+import type { ClusterMember } from '../../api/types.ts';
 import { formatNumber } from '../../components/format.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { RowMenu } from '../../components/row-menu.tsx';
-import { Caption, StatusBadge, type Tone } from '../../components/text.tsx';
+import { Caption } from '../../components/text.tsx';
+import { PresenceBadge, presenceOf } from './cluster-state.tsx';
 
 export function memberColumns(members: readonly ClusterMember[], t: TFunction): Column<ClusterMember>[] {
   const twoLines = (first: string, second: string) => (
@@ -24,9 +25,15 @@ export function memberColumns(members: readonly ClusterMember[], t: TFunction): 
       label: t('list.name'),
       value: (row) => row.name,
       render: ({ isSelf, name, node }) => twoLines(isSelf ? t('cluster.here', { name }) : name, node),
+      fit: 'nowrap',
     },
     { label: t('list.id'), value: (row) => row.node, hidden: true },
-    { label: t('cluster.fact.role'), value: (row) => t(`clusterRole.${row.role}.name`), filter: true },
+    {
+      label: t('cluster.fact.role'),
+      value: (row) => t(`clusterRole.${row.role}.name`),
+      filter: true,
+      fit: 'nowrap',
+    },
     {
       label: t('list.state'),
       value: (row) => t(`presence.${presenceOf(row)[1]}`),

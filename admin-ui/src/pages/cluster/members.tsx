@@ -3,7 +3,6 @@
  * generation increases with each recovery from a lost quorum.
  */
 
-import { CONDITION_TONES, offlineNames } from './cluster-state.tsx';
 import { DataList, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
@@ -21,6 +20,7 @@ import { BodyText, Fact, type Tone } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
 import { AlertList } from '../system/alerts/alert-text.tsx';
 import type { ClusterDialog } from './cluster-dialogs.tsx';
+import { CONDITION_TONES, offlineNames } from './cluster-state.tsx';
 import { type MemberAction, MemberMenu, memberColumns } from './member-row.tsx';
 import { DrainProgress } from './operation-progress.tsx';
 import { ReplacementNotice } from './replacement-dialog.tsx';

@@ -79,6 +79,8 @@ const authorityColumns = (t: TFunction): Column<AuthorityRow>[] => [
     label: t('list.issuer'),
     value: (row) => (row.purpose === 'root' ? t('authorities.root') : shortName(row.issuer)),
     filter: true,
+    fit: 'truncate',
+    width: '14%',
   },
   dateColumn(t('certificate.until'), (row) => row.notAfterMs),
   { label: t('authorities.column.inUse'), value: (row) => row.inUse, fit: 'number' },

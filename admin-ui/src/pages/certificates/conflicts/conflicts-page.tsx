@@ -67,18 +67,28 @@ export function ConflictsPage() {
           queryKey={['certificates', 'conflicts']}
           fetchPage={(request) => api.certificates.conflicts.query(request)}
           columns={[
-            { label: t('list.address'), value: (row: Conflict) => row.address, order: 'address' },
+            {
+              label: t('list.address'),
+              value: (row: Conflict) => row.address,
+              order: 'address',
+              fit: 'truncate',
+            },
             {
               label: t('certificate.technology'),
               value: ({ came }) => t(`certificateType.${came.technology}`),
+              fit: 'nowrap',
             },
-            { label: t('certificate.origin'), value: ({ came }) => originOf(came, t) },
+            {
+              label: t('certificate.origin'),
+              value: ({ came }) => originOf(came, t),
+              fit: 'truncate',
+              width: '15%',
+            },
             dateColumn(t('certificate.until'), ({ came }) => came.notAfterMs),
             {
               label: t('conflicts.inUse'),
               value: (row) => row.inUse?.fingerprint ?? null,
-              render: ({ inUse }) => (inUse ? fingerprintStart(inUse) : '–'),
-              fit: 'nowrap',
+              hidden: true,
             },
             {
               label: t('conflicts.came'),

@@ -142,7 +142,7 @@ const certificateColumns = (t: TFunction): Column<CertificateRow>[] => [
   },
   { label: t('list.name'), value: (row) => row.name, hidden: true },
   { label: t('certificate.technology'), value: (row) => typeOf(row, t), order: 'technology', fit: 'nowrap' },
-  { label: t('certificate.usage'), value: (row) => usageOf(row, t) },
+  { label: t('certificate.usage'), value: (row) => usageOf(row, t), fit: 'nowrap' },
   {
     label: t('certificate.kind'),
     value: (row) => t(`certificateKind.${row.kind}`),
