@@ -65,3 +65,17 @@ it('no command demands a reason that the API does not require', () => {
     [],
   );
 });
+
+it('a dialog demands a reason exactly if the API requires one', () => {
+  const dialogs = globSync('admin-ui/src/pages/**/*.tsx')
+    .flatMap((file) => [
+      ...readFileSync(file, 'utf8').matchAll(/^( *)<Reason(?:Dialog|Button)$[\s\S]*?^\1\/?>/gm),
+    ])
+    .map(([code]) => code)
+    .filter((code) => needsReason(code) !== null && !/needsReason=\{(?!false)/.test(code));
+  assert.ok(dialogs.length > 30);
+  assert.deepEqual(
+    dialogs.filter((code) => needsReason(code) === code.includes('needsReason={false}')),
+    [],
+  );
+});
