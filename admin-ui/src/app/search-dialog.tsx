@@ -12,7 +12,7 @@ import './search.css';
 
 const SEARCH_CHARS_MAX = 200;
 
-const keyOf = (group: string, { link }: SearchResult): string => JSON.stringify([group, link]);
+const keyOf = (group: string, { label, link }: SearchResult): string => JSON.stringify([group, label, link]);
 
 export default function SearchDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();

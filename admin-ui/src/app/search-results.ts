@@ -7,6 +7,7 @@ import { api } from '../api/client.ts';
 import { useCan } from '../auth/use-session.ts';
 import { addressLink, domainLink } from '../components/address-link.tsx';
 import { formatDateTime } from '../components/format.tsx';
+import { searchableSettings } from '../pages/system/settings/setting-texts.ts';
 import { MENU, PAGES } from './navigation.ts';
 import { bestMatches } from './search-match.ts';
 import { linkTo, useIsOffered } from './use-navigation.ts';
@@ -73,7 +74,7 @@ const LOOKUPS: readonly Lookup[] = [
     // Any other text would start a search of all gateways at each key. The link to message tracking covers it.
     applies: (search) => ID.test(search),
     async find(search) {
-      const { rows } = await api.mails.list.query({ search, limit: GROUP_ROWS });
+      const { rows } = await api.mails.list.query({ search, limit: GROUP_ROWS, rejected: 'include' });
       return rows.map(({ spoolId, sender, recipients, atMs }) => ({
         label: `${sender || '<>'} → ${recipients.join(', ')}`,
         detail: formatDateTime(atMs),
@@ -92,8 +93,15 @@ function useLocalResults(search: string): { before: ResultGroup[]; after: Result
     const keywords = `${place ?? ''} ${t(`keywords.${page.name}`, '')}`;
     return { label: t(`nav.page.${page.name}`), detail: place, keywords, link: linkTo(page) };
   });
+  const settings = (can('settings.state') ? searchableSettings(t) : []).map(
+    ({ name, formPage, ...texts }) => ({
+      ...texts,
+      detail: name,
+      link: linkTo(formPage ? { to: formPage } : { to: '/system/settings', search: { open: name } }),
+    }),
+  );
   // Every address and domain has a page, even one that the gateway has only sent mail to.
-  const domain = DOMAIN.exec(search)?.[1];
+  const domain = settings.some(({ detail }) => detail === search) ? undefined : DOMAIN.exec(search)?.[1];
   const direct = ADDRESS.test(search)
     ? [{ label: search, link: addressLink(search.toLowerCase()) }]
     : domain
@@ -107,6 +115,7 @@ function useLocalResults(search: string): { before: ResultGroup[]; after: Result
   return {
     before: [
       { name: 'pages', results: bestMatches(pages, search).slice(0, GROUP_ROWS) },
+      { name: 'settings', results: bestMatches(settings, search).slice(0, GROUP_ROWS) },
       { name: 'direct', results: direct },
     ],
     after: {

@@ -91,6 +91,16 @@ it('finds a page by a synonym, and opens it by keyboard', async () => {
   await page.locator('h1:focus', { hasText: 'Connection rules' }).waitFor();
 });
 
+it('finds the smart host and a setting by their usual names', async () => {
+  for (const text of ['relay', 'smarthost']) {
+    await search(text);
+    await group('Pages').getByRole('option', { name: 'Smart host and routes' }).waitFor();
+  }
+  await search('message size');
+  await group('Settings').getByRole('option', { name: 'Maximum message size' }).first().click();
+  await page.waitForURL(/\/mail-flow\/limits/);
+});
+
 it('finds a user by part of an address, and a message by its ID', async () => {
   await search('anna');
   await stage.check('search');
@@ -135,6 +145,8 @@ it('opens the section of the manual, which is readable in dark mode and on a pho
   await manual.evaluate(`localStorage.removeItem('sealgate-colour-scheme')`);
   await manual.setViewportSize(PHONE);
   await fitsWidth(manual, 'manual');
+  await page.goto(manual.url());
+  await stage.shot('manual');
   await manual.close();
   assert.deepEqual(errors, []);
 });
