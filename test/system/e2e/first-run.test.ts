@@ -251,7 +251,7 @@ describe('the first run', () => {
   });
 
   it('changes a setting in the admin UI, and reports when it was rolled back', async () => {
-    await page.getByRole('link', { name: 'Settings', exact: true }).click();
+    await page.goto(new URL('/system/settings', gateway.webUrl).href);
     await page.getByRole('textbox', { name: 'Search' }).fill('web.');
     await press('Edit: CRL distribution point');
     await fill('Value', `port: ${relay.port}`);
