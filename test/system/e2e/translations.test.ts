@@ -46,10 +46,12 @@ describe('the admin UI texts', () => {
       const keysOf = (pattern: RegExp, suffixes: string[]): string[] =>
         [...source.matchAll(pattern)].flatMap((match) => suffixes.map((suffix) => match[1] + suffix));
       const keys = [
-        ...keysOf(/\bt\(\s*'([^']+)'/g, ['']),
+        ...keysOf(/\bt\(\s*'([^']+)'(?!, \{ returnObjects)/g, ['']),
         ...keysOf(/<EmptyList\s[^>]*?topic="([^"]+)"/g, ['.title', '.text']),
         ...keysOf(/dialogTexts\(t, '([^']+)'/g, ['.title', '.text', '.action']),
       ];
+      for (const group of keysOf(/\bt\('([^']+)', \{ returnObjects/g, ['.']))
+        if (![...english.keys()].some((key) => key.startsWith(group))) missing.push(`${file}: ${group}`);
       for (const key of keys) {
         if (!english.has(key) && !english.has(`${key}_other`)) missing.push(`${file}: ${key}`);
       }
