@@ -221,15 +221,46 @@ async function send(
   const { atMs, kind, from, to, subject } = message;
   const head = `Message-ID: <${n}.${atMs}@${from.replace(/.*@/, '')}>\r\nDate: ${new Date(atMs).toUTCString()}\r\n`;
   const rest =
-    kind === 'signed'
-      ? authority
-          .signedMail({ by: `${WITH_SMIME.indexOf(from)}`, from, to: to.join(), subject })
-          .replace(/.*\r\n/, '')
+    kind === 'smime'
+      ? await withSmime(gateway, authority, message)
       : `From: ${from}\r\nTo: ${to.join(', ')}\r\nSubject: ${subject}\r\n${kind === 'executable' ? EXECUTABLE : `\r\n${'Sample text.\r\n'.repeat(20 + (n % 300))}`}`;
   const port = kind === 'outgoing' ? gateway.insidePort : gateway.outsidePort;
   await submit(port, { from, to, mail: head + rest, tls: true }).catch((error) => {
     if (kind !== 'spam') throw error;
   });
+}
+
+/** Signed, and also encrypted once the recipient has a certificate. */
+async function withSmime(
+  { admin }: Gateway,
+  authority: OpensslAuthority,
+  { from, to: [to = ''], subject }: SampleMessage,
+): Promise<string> {
+  const certificate = join(authority.folder, `${to}.pem`);
+  if (!existsSync(certificate)) {
+    const { rows } = await admin.query<{ rows: { id: string; usage: string[] }[] }>('certificates.list', {
+      search: to,
+    });
+    const { id } = rows.find((row) => row.id.startsWith('smime/') && row.usage.includes('encrypt')) ?? {};
+    const file = id && (await admin.query<{ base64: string }>('certificates.export', { id, format: 'pem' }));
+    if (file) writeFileSync(certificate, Buffer.from(file.base64, 'base64'));
+  }
+  const by = `${WITH_SMIME.indexOf(from)}`;
+  const signed = authority.signedMail({ by, from, to, subject }).replace(/.*\r\n/, ''); // Without its Message-ID.
+  if (!existsSync(certificate)) return signed;
+  const encrypt = [
+    'cms',
+    '-encrypt',
+    '-aes-256-gcm',
+    '-from',
+    from,
+    '-to',
+    to,
+    '-subject',
+    subject,
+    certificate,
+  ];
+  return authority.run(encrypt, signed).toString('latin1').replace(/\r?\n/g, '\r\n');
 }
 
 /** Whether every message has been delivered or has come to rest. */

@@ -52,7 +52,7 @@ export const UNKNOWN_ADDRESS = 'orders@medsupply.example';
 
 export interface SampleMessage {
   readonly atMs: number;
-  readonly kind: 'outgoing' | 'incoming' | 'signed' | 'executable' | 'spam';
+  readonly kind: 'outgoing' | 'incoming' | 'smime' | 'executable' | 'spam';
   readonly from: string;
   readonly to: readonly string[];
   readonly subject: string;
@@ -97,7 +97,7 @@ export function traffic(count: number, nowMs: number): SampleMessage[] {
     if (lot < 57) return out('Order', any(SUPPLIERS));
     if (lot < 58) return out('Minutes', any(WITH_SMIME), any(SUPPLIERS));
     if (lot < 58.4) return out('Order', UNKNOWN_ADDRESS);
-    if (lot < 75) return into('signed', any(WITH_SMIME), 'Findings');
+    if (lot < 80) return { ...into('smime', any(WITH_SMIME), 'Findings'), to: [any(writers)] };
     if (lot < 96) return into('incoming', any([...SUPPLIERS, ...PATIENTS]), 'Appointment');
     if (lot < 96.8 && atMs > nowMs - 2 * DAY_MS) return into('executable', any(SUPPLIERS), 'Viewer update');
     return into('spam', `offers${Math.floor(random() * 9)}@deals.example`, 'Offer');
