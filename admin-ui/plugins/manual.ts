@@ -94,7 +94,7 @@ ${sections.length > 1 ? `<nav aria-label="On this page"><ul>${sections.join('')}
 `;
 }
 
-/** Every page in `docs/` and everything that these refer to, by the path at which it is served. */
+/** Every page in `docs/` and everything that these refer to, by the path at which it is served. @public Tests load it by URL. */
 export function manualFiles(): Map<string, string | Buffer> {
   const files = new Map<string, string | Buffer>();
   const paths = new Set(globSync('docs/**/*.md', { cwd: ROOT }).sort());

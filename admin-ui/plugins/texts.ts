@@ -30,7 +30,7 @@ function staticSources(entry: string): string {
 }
 
 /** The keys that code may use. `prefixes` end in a dot and stand for all keys below them. */
-export function keysNamedIn(source: string): { names: Set<string>; prefixes: string[] } {
+function keysNamedIn(source: string): { names: Set<string>; prefixes: string[] } {
   const found = (pattern: RegExp): string[] => [...source.matchAll(pattern)].map(([, key = '']) => key);
   const prefixes = [...found(/`(\w[\w.-]*)\.[\w-]*\$\{/g), ...found(/\btopic="([\w.-]+)"/g)];
   return {
@@ -39,10 +39,7 @@ export function keysNamedIn(source: string): { names: Set<string>; prefixes: str
   };
 }
 
-export function splitTexts(
-  texts: Texts,
-  named: ReturnType<typeof keysNamedIn>,
-): { start: Texts; rest: Texts } {
+function splitTexts(texts: Texts, named: ReturnType<typeof keysNamedIn>): { start: Texts; rest: Texts } {
   const isNamed = (key: string): boolean =>
     named.prefixes.some((prefix) => key.startsWith(prefix)) ||
     named.names.has(key.replace(/_[a-z]+$/, '')) || // Without a plural or context suffix.

@@ -1,4 +1,5 @@
 /** Shows the pages at a past moment, with a banner and only those permissions that apply to the past. */
+
 import { Anchor, Stack } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
@@ -7,6 +8,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
 import { stopClockAt, urlAt } from '../api/past.ts';
 import { SessionContext, useSession } from '../auth/use-session.ts';
+import { formatTime } from '../components/format.tsx';
 import { ErrorNotice } from '../components/notice.tsx';
 import { ReplayProgress } from '../components/point-in-time.tsx';
 import { Shell } from './shell.tsx';
@@ -16,7 +18,7 @@ import { Caption, RowTitle } from '../components/text.tsx';
 const RETRY_MS = 100; // The server already waits a second before it reports that it is still reading.
 
 export default function PastPages({ at }: { at: string }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const session = useSession();
   const page = useLocation({ select: ({ href }) => href });
   const { data, error } = useQuery({
@@ -46,9 +48,7 @@ export default function PastPages({ at }: { at: string }) {
       </Stack>
     );
   }
-  const time = new Intl.DateTimeFormat(i18n.language, { dateStyle: 'medium', timeStyle: 'long' }).format(
-    data.atMs,
-  );
+  const time = formatTime(data.atMs, { dateStyle: 'medium', timeStyle: 'long' });
   return (
     <SessionContext
       value={{ ...session, allowed: session.allowed.filter((procedure) => data.answers.includes(procedure)) }}

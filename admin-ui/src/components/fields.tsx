@@ -75,32 +75,6 @@ export function SearchField(props: TextFieldProps) {
   return <TextField leftSection={<IconSearch size={16} aria-hidden />} label={t('search')} {...props} />;
 }
 
-interface SortSelectProps extends FieldProps<string> {
-  readonly columns: readonly { readonly label: string; readonly order?: string }[];
-}
-
-/** Chooses how a list is sorted. The value is a column's `order`, prefixed with `-` for descending, or empty for the default. */
-export function SortSelect({ columns, value, onChange }: SortSelectProps) {
-  const { t } = useTranslation();
-  const orders = columns.flatMap(({ label, order }) =>
-    order === undefined
-      ? []
-      : [
-          { value: order, label: t('list.up', { label }) },
-          { value: `-${order}`, label: t('list.down', { label }) },
-        ],
-  );
-  return (
-    <SelectField
-      flex="1 1 140px"
-      label={t('list.order')}
-      data={[{ value: '', label: t('list.usualOrder') }, ...orders]}
-      value={value}
-      onChange={onChange}
-    />
-  );
-}
-
 const TEXT_CHARS_MAX = 300; // The server's limit.
 
 /** The operator's note to the sender of a queued message that is being bounced. */

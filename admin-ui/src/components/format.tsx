@@ -1,21 +1,9 @@
 /** Formats times, numbers and sizes for the current language and the browser's region. */
 
-import { Text } from '@mantine/core';
 import i18next from 'i18next';
-import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { VIEWED_AT } from '../api/past.ts';
 import { regionalLocale } from './regional-locale.ts';
 import { timeZone } from './time-zone.ts';
-
-const STEPS: readonly [Intl.RelativeTimeFormatUnit, number][] = [
-  ['day', 86_400_000],
-  ['hour', 3_600_000],
-  ['minute', 60_000],
-  ['second', 1_000],
-];
-const RELATIVE_UNTIL_MS = 7 * 86_400_000; // Beyond a week, a date is more useful.
-const TICK_MS = 30_000;
 
 export const locale = (): string => regionalLocale(i18next.language, navigator.language);
 
@@ -41,34 +29,6 @@ export function Time({ atMs, dateOnly = false }: { atMs: number; dateOnly?: bool
   useTranslation(); // Re-render when the language changes.
   return (
     <time dateTime={new Date(atMs).toISOString()}>{(dateOnly ? formatDate : formatDateTime)(atMs)}</time>
-  );
-}
-
-function relative(atMs: number, nowMs: number): string {
-  const distance = atMs - nowMs;
-  if (Math.abs(distance) > RELATIVE_UNTIL_MS) return formatDate(atMs);
-  const format = new Intl.RelativeTimeFormat(locale(), { numeric: 'auto' });
-  for (const [unit, ms] of STEPS) {
-    if (Math.abs(distance) >= ms) return format.format(Math.trunc(distance / ms), unit);
-  }
-  return format.format(0, 'second');
-}
-
-/**
- * "3 minutes ago", with the exact time on hover and for screen readers. A past moment shows only the exact time, since
- * "ago" would be ambiguous.
- */
-export function RelativeTime({ atMs }: { atMs: number }) {
-  useTranslation(); // Re-render when the language changes.
-  const [nowMs, setNowMs] = useState(Date.now);
-  useEffect(() => {
-    const timer = setInterval(() => setNowMs(Date.now()), TICK_MS);
-    return () => clearInterval(timer);
-  }, []);
-  return (
-    <time dateTime={new Date(atMs).toISOString()} title={formatDateTime(atMs)}>
-      {VIEWED_AT === null ? relative(atMs, Math.max(nowMs, atMs)) : formatDateTime(atMs)}
-    </time>
   );
 }
 
@@ -103,12 +63,3 @@ export function formatDuration(us: number): string {
 }
 
 export const formatNumber = (value: number | string): string => Number(value).toLocaleString(locale());
-
-/** The time at the right-hand end of a list row. */
-export function RowTime({ atMs }: { atMs: number }) {
-  return (
-    <Text size="xs" c="dimmed" component="span" style={{ whiteSpace: 'nowrap' }}>
-      <RelativeTime atMs={atMs} />
-    </Text>
-  );
-}

@@ -1,5 +1,5 @@
 /** Tables with search, sorting, paging and export: `DataTable` works in the browser, `PagedTable` on the server. */
-import { Box, Group, Pagination, Stack } from '@mantine/core';
+import { Box, Group, Pagination } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconSearchOff } from '@tabler/icons-react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
@@ -7,7 +7,7 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from './buttons.tsx';
 import { ExportButton } from './export-button.tsx';
-import { type FieldProps, SearchField, SelectField, SortSelect } from './fields.tsx';
+import { type FieldProps, SearchField, SelectField } from './fields.tsx';
 import { EmptyState, Surface } from './layout.tsx';
 import { applyView, type Column, fetchAllPages, type ListView, textOf } from './list-view.ts';
 import { QueryResult } from './query-result.tsx';
@@ -249,202 +249,6 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
   );
 }
 
-interface RowListProps<Row> {
-  /** The translated name of the list, also used for the export file. */
-  readonly name: string;
-  readonly rows: readonly Row[];
-  readonly columns: readonly Column<Row>[];
-  /** The returned element needs a `key`. */
-  renderRow(row: Row): ReactNode;
-  /** Shown if the list has no rows. */
-  readonly empty?: ReactNode;
-  /** If `rows` is only part of the data, a sentence that says which part it is and where to find the rest. */
-  readonly truncationNote?: string | false;
-}
-
-/**
- * A list whose rows are all in the browser, with search, filters, sorting, paging and export.
- *
- * Place it inside a `<Surface flush>`. A short list has only the export button, without search or filter fields.
- */
-export function RowList<Row>({ name, rows, columns, renderRow, empty, truncationNote }: RowListProps<Row>) {
-  const { t } = useTranslation();
-  const [selectedView, setView] = useState(DEFAULT_VIEW);
-  const [requestedPage, setPage] = useState(0);
-  if (rows.length === 0) return empty;
-  if (rows.length === 1) return rows.map(renderRow);
-  const isLong = rows.length > SHORT_LIST_ROWS_MAX;
-  const view = isLong ? selectedView : DEFAULT_VIEW;
-  const matching = applyView(rows, columns, view);
-  const page = Math.max(0, Math.min(requestedPage, Math.ceil(matching.length / PAGE_ROWS) - 1));
-  const onView = (change: Partial<ListView>): void => {
-    setView({ ...view, ...change });
-    setPage(0);
-  };
-  return (
-    <>
-      {isLong && <ListFields {...{ rows, columns, view, onView }} />}
-      {matching.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS).map(renderRow)}
-      {matching.length === 0 && (
-        <EmptyState icon={<IconSearchOff />} title={t('nothingFound.title')}>
-          {t('list.nothingFits')}
-        </EmptyState>
-      )}
-      <Group className="sg-row" py={6} gap="sm" justify="flex-end">
-        {isLong && <Pager page={page} total={matching.length} pageRows={PAGE_ROWS} onPage={setPage} />}
-        <ExportButton
-          name={name}
-          columns={columns}
-          rows={() => ({ rows: matching, gaps: truncationNote ? [truncationNote] : [] })}
-        />
-      </Group>
-      {truncationNote && <Caption className="sg-row">{truncationNote}</Caption>}
-    </>
-  );
-}
-
-interface ListCardProps<Row> extends Omit<RowListProps<Row>, 'name'> {
-  readonly title?: string;
-  /** Defaults to the title. */
-  readonly name?: string;
-}
-
-/** A `RowList` on a surface of its own. */
-export function ListCard<Row>({ title, name = title ?? '', ...list }: ListCardProps<Row>) {
-  return (
-    <Surface title={title} flush>
-      <RowList name={name} {...list} />
-    </Surface>
-  );
-}
-
-interface ListFieldsProps<Row> extends Pick<RowListProps<Row>, 'rows' | 'columns'> {
-  readonly view: ListView;
-  onView(change: Partial<ListView>): void;
-}
-
-function ListFields<Row>({ rows, columns, view, onView }: ListFieldsProps<Row>) {
-  const { t } = useTranslation();
-  const valuesOf = (column: Column<Row>): string[] =>
-    [...new Set([...rows.map((row) => textOf(column, row)), view.filters[column.label] ?? ''])]
-      .filter(Boolean)
-      .sort();
-  const filter = (label: string, value: string): void => {
-    const { [label]: _, ...others } = view.filters;
-    onView({ filters: value === '' ? others : { ...others, [label]: value } });
-  };
-  return (
-    <Group className="sg-row" gap="sm" align="flex-end">
-      <SearchField
-        flex="2 1 200px"
-        placeholder=""
-        value={view.search}
-        onChange={(search) => onView({ search })}
-      />
-      {columns
-        .filter((column) => column.filter)
-        .map((column) => (
-          <SelectField
-            key={column.label}
-            flex="1 1 140px"
-            label={column.label}
-            data={[{ value: '', label: t('list.all') }, ...valuesOf(column)]}
-            value={view.filters[column.label] ?? ''}
-            onChange={(choice) => filter(column.label, choice)}
-          />
-        ))}
-      <SortSelect
-        columns={columns.map(({ label }, index) => ({ label, order: String(index) }))}
-        value={view.order}
-        onChange={(order) => onView({ order })}
-      />
-    </Group>
-  );
-}
-
-interface PagedListProps<Row> {
-  readonly title: string;
-  readonly placeholder: string;
-  /** Shown if the list has no rows and no search is active. */
-  readonly empty: ReactNode;
-  /** The query key prefix. The search, order and page are appended. */
-  readonly queryKey: readonly string[];
-  fetchPage(request: { search: string; page: number; pageRows: number; order?: string }): Promise<{
-    readonly rows: readonly Row[];
-    readonly total: number;
-  }>;
-  readonly columns: readonly Column<Row>[];
-  /** The returned element needs a `key`. */
-  renderRow(row: Row): ReactNode;
-}
-
-/** A long list that the server searches, sorts and paginates. */
-export function PagedList<Row>(props: PagedListProps<Row>) {
-  const { t } = useTranslation();
-  const [searchInput, setSearchInput] = useState('');
-  const [search] = useDebouncedValue(searchInput, DEBOUNCE_MS);
-  const [page, setPage] = useState(0);
-  const [order, setOrder] = useState('');
-  const criteria = { search, ...(order !== '' && { order }) };
-  const query = useQuery({
-    queryKey: [...props.queryKey, search, order, page],
-    queryFn: () => props.fetchPage({ ...criteria, page, pageRows: PAGE_ROWS }),
-    placeholderData: keepPreviousData,
-  });
-  // Go back a page if the last row of the last page was removed.
-  if (page > 0 && !query.isPlaceholderData && query.data?.rows.length === 0) setPage(page - 1);
-  return (
-    <Stack gap="md">
-      <Group gap="sm" align="flex-end">
-        <SearchField
-          flex="3 1 220px"
-          placeholder={props.placeholder}
-          value={searchInput}
-          onChange={(value) => {
-            setSearchInput(value);
-            setPage(0);
-          }}
-        />
-        <SortSelect
-          columns={props.columns}
-          value={order}
-          onChange={(value) => {
-            setOrder(value);
-            setPage(0);
-          }}
-        />
-      </Group>
-      <QueryResult query={query}>
-        {({ rows, total }) => (
-          <>
-            <Surface title={props.title} flush>
-              {rows.map(props.renderRow)}
-              {rows.length === 0 &&
-                (search === '' ? (
-                  props.empty
-                ) : (
-                  <EmptyState icon={<IconSearchOff />} title={t('nothingFound.title')}>
-                    {t('nothingFound.text', { search })}
-                  </EmptyState>
-                ))}
-            </Surface>
-            <Group gap="sm">
-              <Pager page={page} total={total} pageRows={PAGE_ROWS} onPage={setPage} />
-              {total > 0 && (
-                <ExportButton
-                  name={props.title}
-                  columns={props.columns}
-                  rows={() => fetchAllPages((part) => props.fetchPage({ ...criteria, ...part }))}
-                />
-              )}
-            </Group>
-          </>
-        )}
-      </QueryResult>
-    </Stack>
-  );
-}
-
 interface PagerProps {
   readonly page: number;
   readonly total: number;
@@ -453,7 +257,7 @@ interface PagerProps {
 }
 
 /** Moves through a long list. `page` is zero-based; the displayed numbers start at 1. */
-export function Pager({ page, total, pageRows, onPage }: PagerProps) {
+function Pager({ page, total, pageRows, onPage }: PagerProps) {
   const { t } = useTranslation();
   const pages = Math.ceil(total / pageRows);
   return (

@@ -10,7 +10,7 @@ import type { DrillReport } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SecondaryButton } from '../../components/buttons.tsx';
 import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
-import { formatDateTime } from '../../components/format.tsx';
+import { formatDateTime, locale } from '../../components/format.tsx';
 import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { LoadFailure, QueryResult } from '../../components/query-result.tsx';
@@ -54,10 +54,9 @@ function Report({
 }: {
   report: DrillReport;
 }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const next = gateways[rounds.length];
-  const seconds = (ms: number): string =>
-    (ms / 1000).toLocaleString(i18n.language, { maximumFractionDigits: 1 });
+  const seconds = (ms: number): string => (ms / 1000).toLocaleString(locale(), { maximumFractionDigits: 1 });
   return (
     <>
       {state === 'running' ? (

@@ -21,7 +21,7 @@ import { useCan } from '../../auth/use-session.ts';
 import { AddressLink } from '../../components/address-link.tsx';
 import { Dialog } from '../../components/dialog.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { formatBytes, formatDate } from '../../components/format.tsx';
+import { formatBytes, formatDate, locale } from '../../components/format.tsx';
 import { EmptyState, Figure } from '../../components/layout.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { DataTable, PagedTable, TableFilter } from '../../components/lists.tsx';
@@ -179,9 +179,9 @@ function AccountMenu({ row, onAction }: { row: WebmailAccountRow; onAction(actio
 
 /** Statistics on webmail accounts and mailbox contents. */
 function WebmailFigures() {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const shareOf = (part: number, all: number): string =>
-    all === 0 ? '–' : (part / all).toLocaleString(i18n.language, { style: 'percent' });
+    all === 0 ? '–' : (part / all).toLocaleString(locale(), { style: 'percent' });
   const query = useQuery({
     queryKey: [...WEBMAIL_KEY, 'statistics'],
     queryFn: () => api.webmail.statistics.query(),

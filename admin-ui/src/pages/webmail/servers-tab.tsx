@@ -11,7 +11,7 @@ import type { WebmailServerRow } from '../../api/types.ts';
 import { useCan, useSession } from '../../auth/use-session.ts';
 import { AddButton, CopyTextButton, RowButton } from '../../components/buttons.tsx';
 import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
-import { formatBytes, RelativeTime } from '../../components/format.tsx';
+import { formatBytes, Time } from '../../components/format.tsx';
 import { EmptyList } from '../../components/layout.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { DataTable } from '../../components/lists.tsx';
@@ -118,7 +118,7 @@ function ServerHealth({ server: { health } }: { server: WebmailServerRow }) {
       )}
       {behindSinceMs !== null && (
         <StatusBadge tone="warn" wraps>
-          {t('webmail.health.behind')} <RelativeTime atMs={behindSinceMs} />
+          {t('webmail.health.behind')} <Time atMs={behindSinceMs} />
         </StatusBadge>
       )}
       {problem !== null && (
@@ -127,7 +127,7 @@ function ServerHealth({ server: { health } }: { server: WebmailServerRow }) {
             t('webmail.health.never')
           ) : (
             <>
-              {t('webmail.health.seen')} <RelativeTime atMs={seenAtMs} />
+              {t('webmail.health.seen')} <Time atMs={seenAtMs} />
             </>
           )}
         </Caption>

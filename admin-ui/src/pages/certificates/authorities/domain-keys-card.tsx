@@ -98,6 +98,7 @@ export function DomainKeysCard() {
         )}
       </QueryResult>
       <ReasonDialog
+        needsReason={step?.action === 'retire'}
         opened={step !== null}
         {...dialogTexts(t, `domainKeys.${text}`, { domain: step?.domain })}
         dangerous={text === 'retire'}

@@ -9,7 +9,7 @@ import type { CertificateDetail, CertificateRow, MessageRow } from '../../../api
 import { HistoryLink } from '../../../auth/history-link.tsx';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddressLink } from '../../../components/address-link.tsx';
-import { formatDate, formatDateTime, RelativeTime } from '../../../components/format.tsx';
+import { formatDate, formatDateTime, Time } from '../../../components/format.tsx';
 import { Card, PageHeader, Surface } from '../../../components/layout.tsx';
 import { certificateLink, TextLink } from '../../../components/links.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
@@ -210,7 +210,7 @@ function LastUse({ address, technology }: LastUseProps) {
       {last && (
         <Hint>
           {t(last.zone === 'outside' ? 'certificate.lastIn' : 'certificate.lastOut')}{' '}
-          <RelativeTime atMs={last.atMs} />
+          <Time atMs={last.atMs} />
         </Hint>
       )}
     </div>

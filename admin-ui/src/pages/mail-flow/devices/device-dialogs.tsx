@@ -1,4 +1,5 @@
 /** The dialogs of the Devices page. */
+
 import {
   Button,
   Checkbox,
@@ -19,6 +20,7 @@ import { fileAsBase64, saveFile } from '../../../components/files.ts';
 import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
 import { RevealedSecret } from '../../../components/revealed-secret.tsx';
 import { BodyText } from '../../../components/text.tsx';
+import { fromWallTime, toWallTime } from '../../../components/time-zone.ts';
 import { splitList, useForm } from '../../../components/use-form.ts';
 
 export type DeviceAction =
@@ -148,8 +150,7 @@ interface DeviceDialogProps {
   onClose(): void;
 }
 
-const dayText = (atMs: number | null): string =>
-  atMs === null ? '' : new Date(atMs).toISOString().slice(0, 10);
+const dayText = (atMs: number | null): string => (atMs === null ? '' : toWallTime(atMs).slice(0, 10));
 
 /** Adds a device, or edits its allowed senders, source addresses and rate limit. */
 export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
@@ -171,7 +172,10 @@ export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
       peers: splitList(peers),
       byAddress,
       mailsPerHour: perHour === '' ? null : Number(perHour),
-      endsAtMs: until === '' ? null : Date.parse(`${until}T00:00Z`),
+      endsAtMs:
+        until === dayText(current?.endsAtMs ?? null)
+          ? (current?.endsAtMs ?? null)
+          : fromWallTime(until) || null,
       note: note.trim(),
     };
     const change = { name: name.trim().toLowerCase(), settings, reason };

@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
-import { formatBytes, formatDateTime, RelativeTime } from '../../../components/format.tsx';
+import { formatBytes, formatDateTime, Time } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
 import { TextLink } from '../../../components/links.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -26,7 +26,7 @@ export function BackupStatus({ state }: { state: BackupState }) {
       {failed && (
         <Text size="sm" component="div" className="sg-long">
           <StatusBadge tone="bad">{t(`backup.outcome.${failed.end?.outcome}`)}</StatusBadge>{' '}
-          <RelativeTime atMs={failed.begunAt} />
+          <Time atMs={failed.begunAt} />
           <div>{detailOf(failed, t)}</div>
         </Text>
       )}
@@ -34,7 +34,7 @@ export function BackupStatus({ state }: { state: BackupState }) {
         <StatusBadge tone={lastTested && !isOverdue && !failed ? 'good' : 'warn'} wraps>
           {t(lastTested ? 'backup.lastTested' : plan ? 'backup.noneTested' : 'backup.none.title')}
         </StatusBadge>{' '}
-        {lastTested && <RelativeTime atMs={lastTested.begunAt} />}
+        {lastTested && <Time atMs={lastTested.begunAt} />}
         {lastTested && <div>{detailOf(lastTested, t)}</div>}
       </Text>
       {running && (

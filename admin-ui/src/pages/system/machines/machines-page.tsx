@@ -8,7 +8,7 @@ import { api } from '../../../api/client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatBytes, formatDateTime, formatDuration } from '../../../components/format.tsx';
+import { formatBytes, formatDateTime, formatDuration, locale } from '../../../components/format.tsx';
 import { Card, PageHeader, Surface } from '../../../components/layout.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
@@ -103,7 +103,7 @@ function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void })
 }
 
 function Facts({ state }: { state: MachineState }) {
-  const { t, i18n } = useTranslation();
+  const { t } = useTranslation();
   const { runLevel, logLevel, mails } = state;
   const remaining = mails.inLine + mails.fresh;
   const drainedTextKey = mails.deferred + mails.held > 0 ? 'machines.drain.waiting' : 'machines.drain.empty';
@@ -115,7 +115,7 @@ function Facts({ state }: { state: MachineState }) {
       at: formatDateTime(state.bootedAtMs),
     }),
     t('machines.room', {
-      load: state.load.toLocaleString(i18n.language, { maximumFractionDigits: 1 }),
+      load: state.load.toLocaleString(locale(), { maximumFractionDigits: 1 }),
       processors: state.processors,
       free: formatBytes(state.freeMemoryBytes),
       memory: formatBytes(state.memoryBytes),
