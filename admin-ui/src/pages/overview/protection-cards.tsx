@@ -12,11 +12,12 @@ import { type Counts, GapNotice, type Summary } from '../reports/report-notes.ts
 
 const COLOURS = { smime: 'good', openpgp: 'calm', pdf: 'plum', webmail: 'teal', sender: 'olive' } as const;
 
-/** The link to the outgoing messages of the period that were not encrypted. */
+/** The link to the outgoing messages of the period that were delivered unencrypted. */
 export function unencryptedMessages({ fromMs }: Summary, domain?: string) {
   const search = {
     direction: 'outbound',
     left: 'unencrypted',
+    status: 'delivered',
     since: new Date(fromMs).toISOString(),
     ...(domain !== undefined && { to: `@${domain}` }),
   } as const;

@@ -12,7 +12,6 @@ import {
   type MailState,
   MESSAGE_STATUSES,
   type MessageStatus,
-  STATE_BY_STATUS,
 } from '#node/admin/features/mail/messages/message-status.ts';
 import { DIRECTIONS } from '#node/admin/features/mail/messages/message-summary.ts';
 import { keyOfRejectionId } from '#node/admin/features/mail/messages/rejections.ts';
@@ -40,7 +39,7 @@ type Row = Output<'mails.list'>['rows'][number];
 
 const formatStatus = (status: MessageStatus): string => status.replace('-', ' ');
 
-type StateFilter = { readonly state: MailState; readonly status?: MessageStatus };
+type StateFilter = { readonly state?: MailState; readonly status?: MessageStatus };
 
 /** A status. The API's coarser states, such as `held` and `sending`, are accepted too. */
 const stateFilter: ValueType<StateFilter> = {
@@ -49,8 +48,7 @@ const stateFilter: ValueType<StateFilter> = {
   parse(text, label) {
     const state = MAIL_STATES.find((one) => one === text);
     if (state) return { state };
-    const status = oneOf(MESSAGE_STATUSES).parse(text, label);
-    return { state: STATE_BY_STATUS[status], status };
+    return { status: oneOf(MESSAGE_STATUSES).parse(text, label) };
   },
 };
 
@@ -104,6 +102,7 @@ export const commands: Commands = {
               ? ('include' as const)
               : undefined,
         state: input.state?.state ?? null,
+        status: input.state?.status,
         left: input.sentAs,
         from: input.from || undefined,
         to: input.to || undefined,
@@ -119,10 +118,8 @@ export const commands: Commands = {
           before,
           limit: Math.min(remaining, REQUEST_ROWS_MAX),
         });
-        const status = input.state?.status;
-        const accepted = page.rows.filter((row) => !status || row.status === status);
         const rejected = (page.rejections ?? []).map((row) => ({ ...row, state: 'rejected' as const }));
-        const rows = [...accepted, ...rejected];
+        const rows = [...page.rows, ...rejected];
         if (rejected.length > 0) rows.sort((a, b) => (isOldestFirst ? a.atMs - b.atMs : b.atMs - a.atMs));
         return { ...page, rows };
       });
@@ -142,7 +139,7 @@ export const commands: Commands = {
         from: (r) => r.sender || '<>',
         to: (r) => r.recipients.join(' '),
         state: (r) => (r.state === 'rejected' ? r.state : formatStatus(r.status)),
-        protection: (r) => (r.state === 'rejected' ? '' : describeProtection(r)),
+        protection: (r) => (r.state === 'rejected' ? '' : describeRowProtection(r)),
         reply:
           rows.some(({ state }) => state === 'rejected') &&
           ((r) => (r.state === 'rejected' ? `${r.reply} (to ${r.peer})` : '')),
@@ -202,6 +199,13 @@ export function describeProtection({ verdict, protections }: Pick<Row, 'verdict'
       : [DOUBTS[verdict?.unconfirmed ?? verdict?.problem ?? ''] ?? ON_ARRIVAL[signature]]),
   ];
   return (arrived.length > 0 ? arrived : protections).join(', ');
+}
+
+/** How a message from inside arrived must not hide how it left. */
+function describeRowProtection(row: Row): string {
+  if (row.direction === 'outbound') return row.protections.join(', ');
+  const isSentOn = row.direction === 'inbound' && row.encryption.length > 1;
+  return `${describeProtection(row)}${isSentOn ? ', sent on unencrypted' : ''}`;
 }
 
 const formatActor = (actor: string): string =>

@@ -6,7 +6,7 @@
 import type { TraceView } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { termsOf } from '#node/admin/features/mail/messages/message-terms.ts';
 import { rejectionFilter } from '#node/admin/features/mail/messages/rejections.ts';
-import type { MailParts } from '#node/admin/features/mail/messages/trace-records.ts';
+import type { MailParts, Sent } from '#node/admin/features/mail/messages/trace-records.ts';
 import { matchesSearch } from '#node/admin/features/mail/messages/trace-search.ts';
 import type { HeldAct, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
 import { notFound, type Scope } from './scope.ts';
@@ -24,7 +24,7 @@ export const scopedTraceView = (scope: Scope): TraceView => ({
 
 /** Returns null if no part of the message belongs to the organisation. */
 function visibleParts(parts: MailParts, scope: Scope): MailParts | null {
-  const { received, decided, sent, acts, holds } = parts;
+  const { received, decided, sent, acts, holds, mailbox } = parts;
   const sender = received?.sender ?? null;
   const isSenderInScope = received?.zone === 'inside' && sender !== null && scope.has(sender);
   const isInScope = (address: string): boolean => isSenderInScope || scope.has(address);
@@ -34,7 +34,15 @@ function visibleParts(parts: MailParts, scope: Scope): MailParts | null {
   const all = received?.recipients ?? decided?.recipients.map(({ recipient }) => recipient) ?? [];
   const addresses = new Set(visible?.map(({ recipient }) => recipient) ?? all.filter(isInScope));
   if (addresses.size === 0) return null;
-  const copies = new Set(visible?.flatMap((item) => item.copies.map(({ queueId }) => queueId)) ?? []);
+  const copies = visible?.flatMap((item) => item.copies) ?? [];
+  const queueIds = new Set(copies.map(({ queueId }) => queueId));
+  const destinations = new Set(copies.map(({ deliverTo }) => deliverTo));
+  // One copy may serve the recipients of several organisations. A record without recipients applies to all of them.
+  const ownPartOf = (record: Sent): Sent[] => {
+    const recipients = record.recipients.filter((address) => destinations.has(address));
+    const applies = queueIds.has(record.queueId) && (recipients.length > 0 || record.recipients.length === 0);
+    return applies ? [{ ...record, recipients }] : [];
+  };
   // A bounce names every failed recipient, so it is shown only if all recipients are visible.
   const areAllVisible = all.every((address) => addresses.has(address));
   return {
@@ -43,9 +51,10 @@ function visibleParts(parts: MailParts, scope: Scope): MailParts | null {
       recipients: received.recipients.filter((address) => addresses.has(address)),
     },
     decided: decided && { ...decided, recipients: visible ?? [] },
-    sent: areAllVisible ? sent : sent.filter(({ queueId }) => copies.has(queueId)),
+    sent: areAllVisible ? sent : sent.flatMap(ownPartOf),
     acts: acts?.filter(({ recipients }) => recipients.every((address) => addresses.has(address))),
     holds: holds?.filter(({ recipient }) => addresses.has(recipient)),
+    mailbox: mailbox?.filter(({ recipient }) => addresses.has(recipient) || destinations.has(recipient)),
   };
 }
 

@@ -5,7 +5,8 @@
 
 import type { Message } from '#domain/kernel/text/message.ts';
 import { methodName, reason } from '#domain/policy/reasons.ts';
-import { causeOf, type RecipientTrace } from './trace-model.ts';
+import { ALREADY_PROCESSED } from '#node/mail/protect/pipeline/contracts/report.ts';
+import { type CopyTrace, causeOf, type RecipientTrace } from './trace-model.ts';
 import { protectionKindOf } from './trace-terms.ts';
 
 /** `method` is smime, openpgp or pdf. `rule` is empty if no rule applied. */
@@ -29,7 +30,7 @@ export type PlainAnswer =
   | { readonly kind: 'deleted'; readonly rule: string };
 
 type RecipientDecision = Pick<RecipientTrace, 'rule' | 'reasons' | 'reasonCodes' | 'end' | 'why'> & {
-  readonly copies: readonly { readonly protection: string }[];
+  readonly copies: readonly Pick<CopyTrace, 'protection' | 'zone'>[];
 };
 
 /** The codes of the fixed texts with which versions before reason codes recorded these steps. */
@@ -56,6 +57,14 @@ export const hasStep = (decided: RecipientDecision, prefix: string): boolean =>
 export const isDecryptRequest = ({ reasonCodes = [] }: Pick<RecipientDecision, 'reasonCodes'>): boolean =>
   reasonCodes.some((one) => typeof one !== 'string' && one.code.startsWith('decrypt.'));
 
+/** For an incoming message the step proves nothing, because another pass of the rule may have decrypted it. */
+export const isEncryptedBySender = (decided: RecipientDecision): boolean =>
+  hasStep(decided, 'step.alreadyEncrypted') && !hasStep(decided, 'step.direction.incoming');
+
+/** The message has passed the gateway before, and the trace of that pass says how it was protected. */
+export const isSecondPass = ({ reasons }: Pick<RecipientDecision, 'reasons'>): boolean =>
+  reasons.includes(ALREADY_PROCESSED);
+
 export function explainOutcome(decided: RecipientDecision): PlainAnswer {
   const { rule: name, end, why, copies } = decided;
   const rule = name ?? '';
@@ -64,7 +73,11 @@ export function explainOutcome(decided: RecipientDecision): PlainAnswer {
   if (end === 'back-to-sender') return { kind: 'returned', why: causeOf({ rule: name, why }), rule };
   if (isDecryptRequest(decided)) return { kind: 'decrypt-request', rule };
   if (end === 'deleted') return { kind: 'deleted', rule };
-  const protections = copies.map(({ protection }) => protectionKindOf(protection));
+  // An extra copy that stays inside, such as one for the archive, exposes nothing.
+  const exposed = copies.filter(({ zone }) => zone !== 'inside');
+  const protections = (exposed.length > 0 ? exposed : copies).map(({ protection }) =>
+    protectionKindOf(protection),
+  );
   const steps = stepsOf(decided);
   const has = (prefix: string): boolean => hasStep(decided, prefix);
   // With several copies, report the least protected one, so that an encrypted copy never hides an unencrypted one.

@@ -90,7 +90,7 @@ function countDecided(report: MailReport & { readonly event: string }, isOurs: I
 }
 
 /** How the message was protected on arrival. Only a valid signature counts. */
-export function arrivalProtection(
+function arrivalProtection(
   { layers, writtenIn, signature }: Verdict,
   departureProtection: ProtectionKind | 'none',
 ): ProtectionKind | 'none' {

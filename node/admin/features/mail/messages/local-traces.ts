@@ -33,7 +33,7 @@ export async function localTraces(
 ): Promise<LocalTraces> {
   const flow = openFlowTally(layout, log, isOurs);
   const folders = { journals: layout.trace, index: join(layout.web, 'trace-index') };
-  const ownIndex = await openTraceIndex(folders, log, keptDays);
+  const ownIndex = await openTraceIndex(folders, log, keptDays, isOurs);
   const replicaIndexes = new Map<string, Promise<TraceIndex>>();
   const indexPathOf = (owner: string): string => join(layout.web, 'trace-copies', owner);
 
@@ -44,7 +44,10 @@ export async function localTraces(
     for (const owner of owners) {
       const journals = join(layout.traceCopies, owner);
       if (!replicaIndexes.has(owner))
-        replicaIndexes.set(owner, openTraceIndex({ journals, index: indexPathOf(owner) }, log, keptDays));
+        replicaIndexes.set(
+          owner,
+          openTraceIndex({ journals, index: indexPathOf(owner) }, log, keptDays, isOurs),
+        );
     }
     for (const [owner, index] of replicaIndexes) {
       if (owners.includes(owner)) continue;

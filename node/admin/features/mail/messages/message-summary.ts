@@ -1,11 +1,11 @@
 /** A message's direction, and its protection between the organisation and the outside world. Pure. */
 
 import type { Verdict } from '#domain/mail/verdict.ts';
-import { hasStep, isDecryptRequest } from './explain-outcome.ts';
-import type { MailTrace, RecipientTrace } from './trace-model.ts';
+import { hasStep, isDecryptRequest, isEncryptedBySender, isSecondPass } from './explain-outcome.ts';
+import type { CopyTrace, MailTrace, RecipientTrace } from './trace-model.ts';
 import { protectionKindOf } from './trace-terms.ts';
 
-/** `outbound`: at least one recipient is external. */
+/** `outbound`: at least one recipient is external, or a rule sent a message from inside to an external address. */
 export const DIRECTIONS = ['inbound', 'outbound', 'internal'] as const;
 export type MessageDirection = (typeof DIRECTIONS)[number];
 
@@ -28,8 +28,8 @@ export interface MessageSummary {
   /** Null for a message from inside until the rules have been applied. */
   readonly direction: MessageDirection | null;
   /**
-   * How an inbound message arrived, or how any other was sent. For an outbound message only the external recipients
-   * count. Empty if nothing was sent. TLS is not considered.
+   * How an inbound message arrived, or how any other was sent. For an outbound message only the copies for
+   * external addresses count; for an inbound one, those that left unencrypted count too. Empty if nothing was sent. TLS is not considered.
    */
   readonly encryption: readonly EncryptionShare[];
 }
@@ -41,6 +41,9 @@ const isInternal = (recipient: RecipientTrace): boolean =>
   hasStep(recipient, 'step.direction.incoming') ||
   hasStep(recipient, 'step.direction.internal');
 
+/** Whether a rule forwarded, redirected or copied the message to an external address. */
+export const isSentOutside = ({ zone }: CopyTrace): boolean => zone === 'outside';
+
 export function summaryOf({ session, decision }: Pick<MailTrace, 'session' | 'decision'>): MessageSummary {
   const recipients = decision?.recipients ?? [];
   const isFromOutside =
@@ -50,11 +53,25 @@ export function summaryOf({ session, decision }: Pick<MailTrace, 'session' | 'de
   const external = recipients.filter((one) =>
     isFromOutside ? hasStep(one, 'step.direction.relay') : !isInternal(one),
   );
-  if (external.length > 0) return { direction: 'outbound', encryption: sharesOf(external.flatMap(sentAs)) };
-  if (!isFromOutside) return { direction: 'internal', encryption: sharesOf(recipients.flatMap(sentAs)) };
+  const isExternal = new Set(external);
+  const departed = recipients.flatMap((one) =>
+    sentAs(
+      one,
+      one.copies.filter((copy) => (copy.zone ? isSentOutside(copy) : isExternal.has(one))),
+    ),
+  );
+  if (external.length > 0 || (!isFromOutside && departed.length > 0))
+    return { direction: 'outbound', encryption: sharesOf(departed) };
+  if (!isFromOutside)
+    return {
+      direction: 'internal',
+      encryption: sharesOf(recipients.flatMap((one) => sentAs(one, one.copies))),
+    };
   const isExamined = decision.stages.length > 0;
   const arrived = isExamined ? recipients.map(() => arrivedAs(decision.verdict)) : [];
-  return { direction: 'inbound', encryption: sharesOf(arrived) };
+  // A message that arrived encrypted must not keep its lock if a rule sent it on unencrypted.
+  const exposed = departed.filter((method) => !isEncrypted(method));
+  return { direction: 'inbound', encryption: sharesOf([...arrived, ...exposed]) };
 }
 
 const sharesOf = (methods: readonly Encryption[]): EncryptionShare[] =>
@@ -65,18 +82,19 @@ const sharesOf = (methods: readonly Encryption[]): EncryptionShare[] =>
   }));
 
 /** The least protected of a recipient's copies, so that an encrypted copy never hides an unencrypted one. */
-function sentAs(recipient: RecipientTrace): Encryption[] {
-  const methods = recipient.copies.map(({ protection }): Encryption => {
+function sentAs(recipient: RecipientTrace, copies: readonly CopyTrace[]): Encryption[] {
+  if (isSecondPass(recipient)) return [];
+  const methods = copies.map(({ protection }): Encryption => {
     const kind = protectionKindOf(protection);
     if (kind !== 'signed' && kind !== 'clear' && kind !== 'untouched') return kind;
-    if (hasStep(recipient, 'step.alreadyEncrypted')) return 'by-sender';
+    if (isEncryptedBySender(recipient)) return 'by-sender';
     return kind === 'signed' ? kind : 'none';
   });
   const weakest = methods.find((method) => !isEncrypted(method)) ?? methods[0];
   return weakest ? [weakest] : [];
 }
 
-function arrivedAs({ layers, left = [], writtenIn, signature }: Verdict): Encryption {
+export function arrivedAs({ layers, left = [], writtenIn, signature }: Verdict): Encryption {
   if (writtenIn) return writtenIn.place === 'portal' ? 'pdf' : 'webmail';
   const encrypted = layers.filter((layer) => layer.kind === 'encrypted');
   const whole = encrypted.find((layer) => layer.whole !== false);

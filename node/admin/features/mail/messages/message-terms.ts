@@ -2,7 +2,7 @@
 
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { buildTrace } from './build-trace.ts';
-import { encryptionFiltersOf, summaryOf } from './message-summary.ts';
+import { encryptionFiltersOf, isSentOutside, summaryOf } from './message-summary.ts';
 import type { MailParts } from './trace-records.ts';
 import { bareMessageId, protectionKindOf, type TermField, termOf } from './trace-terms.ts';
 
@@ -24,18 +24,25 @@ export function termsOf(parts: MailParts): Set<string> {
     add(field, address);
     add(field, address.slice(address.lastIndexOf('@')));
   };
+  const addRule = (rule: string | null | undefined, organisation = FIRST_ORGANISATION): void => {
+    add('rule', rule);
+    if (rule) add('hit', `${organisation} ${rule}`);
+  };
   add('state', mail.state);
   for (const { status } of [mail, ...mail.outcomes]) add('status', status);
   const summary = summaryOf(mail);
   add('direction', summary.direction);
+  if (mail.decision?.recipients.some(({ copies }) => copies.some(isSentOutside)))
+    add('direction', 'outbound');
   for (const filter of encryptionFiltersOf(summary)) add('encryption', filter);
   if (mail.sender !== null) addAddress('from', mail.sender);
   for (const address of recipients) addAddress('to', address);
   add('message', bareMessageId(decided?.messageId ?? ''));
   for (const digest of decided?.ciphertexts ?? []) add('message', digest);
+  // A rule keeps its hit when an operator releases the message from its quarantine.
+  for (const { rule, organisation } of parts.holds ?? []) addRule(rule, organisation);
   for (const { rule, ruleBook, copies } of decided?.recipients ?? []) {
-    add('rule', rule);
-    if (rule !== null) add('hit', `${ruleBook?.organisation ?? FIRST_ORGANISATION} ${rule}`);
+    addRule(rule, ruleBook?.organisation);
     for (const { protection } of copies) add('left', protectionKindOf(protection));
   }
   for (const { nextHop } of sent) {

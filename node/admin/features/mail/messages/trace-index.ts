@@ -20,6 +20,7 @@ import { JOURNALS } from '#node/storage/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 import { addressKey, forgetUnused } from './address-list.ts';
 import { formatTimeKey, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
+import type { IsOurs } from './flow-counts.ts';
 import { termsOf } from './message-terms.ts';
 import {
   ingestRejections,
@@ -31,7 +32,7 @@ import { canFindRejections } from './rejections.ts';
 import { countRuleHits, type RuleHitCount } from './rule-hits.ts';
 import { withRecords } from './trace-parts.ts';
 import { directionOf, type Store } from './trace-postings.ts';
-import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord } from './trace-records.ts';
+import { type MailParts, NO_PARTS, readTraceLine, type TraceRecord, withCopyZones } from './trace-records.ts';
 import { searchTraces, type TraceMatches, type TraceSearch } from './trace-search.ts';
 import { termPrefix } from './trace-terms.ts';
 
@@ -75,6 +76,7 @@ export async function openTraceIndex(
   folders: TraceFolders,
   log: Log,
   keptDays = RETENTION_DAYS_MAX,
+  isOurs: IsOurs = () => false,
 ): Promise<TraceIndex> {
   mkdirSync(folders.index, { recursive: true, mode: FOLDER_MODE });
   const store: Store = new ClassicLevel(folders.index);
@@ -85,17 +87,20 @@ export async function openTraceIndex(
     await store.put('format', FORMAT);
   }
   let running: Promise<void> | null = null;
+  const closing = new AbortController();
 
   /** Only one run at a time. A caller waits for a run that started after its call. */
   async function catchUp(): Promise<void> {
     if (running) await running.catch(() => {});
-    running ??= ingest(store, folders.journals).finally(() => {
+    running ??= ingest(store, folders.journals, isOurs, closing.signal).finally(() => {
       running = null;
     });
     await running;
   }
   const follow = setInterval(() => {
-    catchUp().catch((error: Error) => log.error({ error: error.message }, 'trace journals cannot be read'));
+    catchUp().catch((error: Error) => {
+      if (!closing.signal.aborted) log.error({ error: error.message }, 'trace journals cannot be read');
+    });
   }, FOLLOW_MS);
   const pruning = setInterval(() => {
     const beforeMs = Date.now() - keptDays * DAY_MS;
@@ -125,6 +130,7 @@ export async function openTraceIndex(
     async close() {
       clearInterval(follow);
       clearInterval(pruning);
+      closing.abort();
       await running?.catch(() => {});
       await store.close();
     },
@@ -143,25 +149,34 @@ async function search(store: Store, request: TraceSearch): Promise<TraceMatches 
   return { moments: accepted?.moments ?? [], rejections: rejected?.rejections ?? [], next };
 }
 
-/** Derives the terms again from the stored messages. A rebuild would lose those that the journals no longer have. */
-async function reindex(store: Store): Promise<void> {
-  await store.clear({ gt: 'term!state!', lt: 'term!state!\uffff' });
-  for (let after = 'mail!'; ; ) {
+/**
+ * Derives the terms again from the stored messages. A rebuild would lose those that the journals no longer have.
+ * With millions of messages this takes minutes, so it stops for a shutdown and continues after the key `reindexed`.
+ */
+async function reindex(store: Store, closing: AbortSignal): Promise<void> {
+  const reindexed = await store.get('reindexed');
+  if (reindexed === undefined) await store.clear({ gt: 'term!state!', lt: 'term!state!\uffff' });
+  for (let after = reindexed ?? 'mail!'; ; ) {
+    closing.throwIfAborted();
     const entries = await store.iterator({ gt: after, lt: 'mail!\uffff', limit: REINDEX_BATCH_SIZE }).all();
     const last = entries.at(-1);
-    if (!last) return store.put('format', FORMAT);
+    if (!last)
+      return writeAll(store, [
+        { type: 'put', key: 'format', value: FORMAT },
+        { type: 'del', key: 'reindexed' },
+      ]);
     const keys = entries.flatMap(([key, parts]) => indexKeys(JSON.parse(parts), key.slice('mail!'.length)));
-    await writeAll(
-      store,
-      [...keys, ...addressKeysOf(keys)].map((key) => ({ type: 'put', key, value: '' })),
-    );
     after = last[0];
+    await writeAll(store, [
+      ...[...keys, ...addressKeysOf(keys)].map((key): Write => ({ type: 'put', key, value: '' })),
+      { type: 'put', key: 'reindexed', value: after },
+    ]);
   }
 }
 
 /** Reads all journals in step, chunk by chunk, so that the records of one message become one write. */
-async function ingest(store: Store, folder: string): Promise<void> {
-  if ((await store.get('format')) !== FORMAT) await reindex(store);
+async function ingest(store: Store, folder: string, isOurs: IsOurs, closing: AbortSignal): Promise<void> {
+  if ((await store.get('format')) !== FORMAT) await reindex(store, closing);
   await ingestRejections(store, folder);
   const tails = await Promise.all(
     JOURNALS.map(async (journal) => {
@@ -172,6 +187,7 @@ async function ingest(store: Store, folder: string): Promise<void> {
   );
   try {
     for (;;) {
+      closing.throwIfAborted();
       const records: TraceRecord[] = [];
       const checkpoints: Write[] = [];
       for (const { journal, pieces } of tails) {
@@ -182,7 +198,8 @@ async function ingest(store: Store, folder: string): Promise<void> {
         checkpoints.push({ type: 'put', key: `tail!${journal}`, value: JSON.stringify(checkpoint) });
       }
       if (checkpoints.length === 0) return;
-      await writeAll(store, [...(await writesOf(store, records)), ...checkpoints]);
+      const zoned = records.map((record) => withCopyZones(record, isOurs));
+      await writeAll(store, [...(await writesOf(store, zoned)), ...checkpoints]);
     }
   } finally {
     for (const { pieces } of tails) pieces.return(undefined); // Closes its files.

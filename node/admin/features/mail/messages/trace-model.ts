@@ -27,6 +27,8 @@ export interface CopyTrace {
   readonly deliverTo: string;
   /** As recorded by the pipeline, for example `S/MIME, encrypted and signed`. */
   readonly protection: string;
+  /** Whether `deliverTo` is an internal or an external address. Absent if it is the recipient's own, and in older traces. */
+  readonly zone?: 'inside' | 'outside' | undefined;
   readonly status: RecipientStatus;
   readonly attempts: readonly DeliveryAttempt[];
 }

@@ -44,7 +44,15 @@ function applyDecision(parts: MailParts, record: Decided): MailParts {
   const isDecided = ({ recipient }: { recipient: string }): boolean => redecided.has(recipient);
   const endedQuarantines = earlier
     .filter((r) => r.end === 'hold' && r.atMs < record.atMs && isDecided(r))
-    .map(({ atMs, recipient, why }): EarlierHold => ({ atMs, recipient, why }));
+    .map(
+      ({ atMs, recipient, why, rule, ruleBook }): EarlierHold => ({
+        atMs,
+        recipient,
+        why,
+        ...(rule !== null && why !== 'lookup-pending' && { rule }),
+        ...(ruleBook && { organisation: ruleBook.organisation }),
+      }),
+    );
   const recipients = [...earlier.filter((r) => !isDecided(r)), ...record.recipients];
   const holds = trimQuarantineRecords([...(parts.holds ?? []), ...endedQuarantines]);
   const ciphertexts = [...new Set([...(decided?.ciphertexts ?? []), ...(record.ciphertexts ?? [])])];

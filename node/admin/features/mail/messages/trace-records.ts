@@ -54,7 +54,15 @@ const decidedSchema = z.looseObject({
         .optional(),
       end: z.enum(['delivered', 'deleted', 'hold', 'back-to-sender']),
       why: z.string(),
-      copies: z.array(z.object({ queueId: z.string(), deliverTo: z.string(), protection: z.string() })),
+      copies: z.array(
+        z.object({
+          queueId: z.string(),
+          deliverTo: z.string(),
+          protection: z.string(),
+          /** Not in the journal: the index adds it. */
+          zone: z.enum(['inside', 'outside']).optional(),
+        }),
+      ),
       /** If absent, the time of the message's latest decision. */
       atMs: z.number().optional(),
     }),
@@ -116,7 +124,14 @@ export type Decided = z.infer<typeof decidedSchema>;
 export type Sent = z.infer<typeof sentSchema>;
 
 /** Notes that a recipient's part was quarantined before it was decided again. */
-const earlierHoldSchema = z.object({ atMs: z.number(), recipient: z.string(), why: z.string() });
+const earlierHoldSchema = z.object({
+  atMs: z.number(),
+  recipient: z.string(),
+  why: z.string(),
+  /** The rule that quarantined it, and the organisation whose rules applied. */
+  rule: z.string().optional(),
+  organisation: z.string().optional(),
+});
 export type EarlierHold = z.infer<typeof earlierHoldSchema>;
 
 /** Everything known about one message. Parts arrive in any order. */
@@ -141,6 +156,20 @@ export type TraceRecord =
   | { readonly of: 'web'; readonly spoolId: string; readonly record: HeldActRecord }
   | { readonly of: 'mailbox'; readonly spoolId: string; readonly record: MailboxRecord }
   | { readonly of: 'look'; readonly spoolId: string; readonly record: AccessRecord };
+
+/** Notes whether each copy for another address stays inside. It is stored, because the mail domains may change later. */
+export function withCopyZones(trace: TraceRecord, isOurs: (address: string) => boolean): TraceRecord {
+  if (trace.of !== 'protect') return trace;
+  const recipients = trace.record.recipients.map((one) => ({
+    ...one,
+    copies: one.copies.map((copy) =>
+      copy.deliverTo === one.recipient
+        ? copy
+        : { ...copy, zone: isOurs(copy.deliverTo) ? ('inside' as const) : ('outside' as const) },
+    ),
+  }));
+  return { ...trace, record: { ...trace.record, recipients } };
+}
 
 export function readTraceLine(journal: JournalName, line: string): TraceRecord | null {
   const value = parseJsonOrNull(line);

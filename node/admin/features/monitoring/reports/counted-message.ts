@@ -1,13 +1,21 @@
 /**
  * Combines a message's trace records into its entries in the reports. Pure. Records may arrive in any order and more
  * than once. Internal mail is not counted.
+ *
+ * An outgoing copy counts when the next server accepts it. So mail that never left is not counted, a month that has ended
+ * no longer changes, and a gateway that takes a message over counts only the copies that it sends itself.
  */
 import { hash } from 'node:crypto';
-import { explainOutcome, isDecryptRequest } from '#node/admin/features/mail/messages/explain-outcome.ts';
-import { arrivalProtection, type IsOurs } from '#node/admin/features/mail/messages/flow-counts.ts';
-import type { Decided, TraceRecord } from '#node/admin/features/mail/messages/trace-records.ts';
-import { type ProtectionKind, protectionKindOf } from '#node/admin/features/mail/messages/trace-terms.ts';
-import type { ReportDirection, ReportMethod } from './report-methods.ts';
+import {
+  isDecryptRequest,
+  isEncryptedBySender,
+  isSecondPass,
+} from '#node/admin/features/mail/messages/explain-outcome.ts';
+import type { IsOurs } from '#node/admin/features/mail/messages/flow-counts.ts';
+import { arrivedAs } from '#node/admin/features/mail/messages/message-summary.ts';
+import type { Decided, Sent, TraceRecord } from '#node/admin/features/mail/messages/trace-records.ts';
+import { protectionKindOf } from '#node/admin/features/mail/messages/trace-terms.ts';
+import { isEncrypted, type ReportDirection, type ReportMethod } from './report-methods.ts';
 import { monthOf } from './report-month.ts';
 
 export interface ReportEntry {
@@ -20,18 +28,27 @@ export interface ReportEntry {
   readonly method: ReportMethod;
 }
 
-/** Recipients are keyed by a digest of their address. */
+/** `address` is a digest, and `atMs` the time at which the copy was queued. */
+type OutgoingCopy = Omit<ReportEntry, 'month' | 'direction'> & { readonly address: string };
+
+/** Null for a copy that was bounced or deleted. */
+type Departure = (Pick<ReportEntry, 'atMs' | 'month'> & { readonly hasTls: boolean }) | null;
+
+/** Unencrypted mail has the method `tlsUnknown`, which `entriesOf` resolves. */
 export interface CountedMessage {
-  /** An unencrypted one has the method `tlsUnknown`, which `entriesOf` resolves. */
-  readonly recipients: Readonly<Record<string, ReportEntry>>;
-  readonly deliveredWithTls: Readonly<Record<string, boolean>>;
+  /** Keyed by a digest of the recipient. */
+  readonly incoming: Readonly<Record<string, ReportEntry>>;
+  /** Keyed by a digest of the queue ID and the address, like `departures`. */
+  readonly outgoing: Readonly<Record<string, OutgoingCopy>>;
+  readonly departures: Readonly<Record<string, Departure>>;
   readonly receivedWithTls?: boolean;
   readonly zone?: string;
 }
 
-export const UNCOUNTED: CountedMessage = { recipients: {}, deliveredWithTls: {} };
+export const UNCOUNTED: CountedMessage = { incoming: {}, outgoing: {}, departures: {} };
 
-const keyOf = (address: string): string => hash('sha256', address.toLowerCase(), 'base64url').slice(0, 11);
+const keyOf = (...names: string[]): string =>
+  hash('sha256', names.join(' ').toLowerCase(), 'base64url').slice(0, 11);
 
 const domainOf = (address: string | null): string =>
   address?.includes('@') ? address.slice(address.lastIndexOf('@') + 1).toLowerCase() : '';
@@ -44,68 +61,89 @@ export function withRecord(
 ): CountedMessage {
   if (trace.of === 'receive')
     return { ...message, zone: trace.record.zone, receivedWithTls: trace.record.tls !== null };
-  if (trace.of === 'protect') {
-    const zone = trace.record.zone ?? message.zone;
-    const { atMs } = trace.record;
-    const time = { atMs, month: monthOf(atMs, timeZone) };
-    const added = {
-      ...outgoing(trace.record, time, isOurs),
-      ...(zone === 'outside' && incoming(trace.record, time, isOurs)),
-    };
-    return { ...message, recipients: { ...added, ...message.recipients } };
+  if (trace.of === 'send') return withDepartures(message, trace.record, timeZone);
+  if (trace.of !== 'protect') return message;
+  const recipients = trace.record.recipients.filter((one) => !isDecryptRequest(one) && !isSecondPass(one));
+  const decided = { ...trace.record, recipients };
+  const isFromOutside = (trace.record.zone ?? message.zone) === 'outside';
+  return {
+    ...message,
+    incoming: { ...(isFromOutside && incomingOf(decided, isOurs, timeZone)), ...message.incoming },
+    outgoing: { ...outgoingOf(decided, isOurs, isFromOutside), ...message.outgoing },
+  };
+}
+
+function withDepartures(message: CountedMessage, record: Sent, timeZone: string): CountedMessage {
+  const { event, atMs, queueId, recipients, tls } = record;
+  if (event !== 'delivered' && event !== 'bounced' && event !== 'removed') return message;
+  const departure =
+    event === 'delivered' ? { atMs, month: monthOf(atMs, timeZone), hasTls: tls !== null } : null;
+  const departures = { ...message.departures };
+  for (const address of recipients) departures[keyOf(queueId, address)] ??= departure;
+  return { ...message, departures };
+}
+
+/** Whether a copy that was queued after `sinceMs` may still leave. */
+export const awaitsDelivery = ({ outgoing, departures }: CountedMessage, sinceMs: number): boolean =>
+  Object.entries(outgoing).some(([key, { atMs }]) => atMs > sinceMs && departures[key] === undefined);
+
+const exposureOf = ({ method }: ReportEntry): number => (isEncrypted(method) ? 0 : method === 'tls' ? 1 : 2);
+
+export function entriesOf({
+  incoming,
+  outgoing,
+  departures,
+  receivedWithTls,
+}: CountedMessage): ReportEntry[] {
+  const byAddress = new Map<string, ReportEntry>();
+  for (const [key, { address, ...copy }] of Object.entries(outgoing)) {
+    const departure = departures[key];
+    if (!departure) continue;
+    const { hasTls, ...time } = departure;
+    const entry = withTls({ ...copy, ...time, direction: 'outgoing' }, hasTls);
+    // An encrypted copy must not hide an unencrypted one for the same address.
+    const other = byAddress.get(address);
+    if (!other || exposureOf(entry) > exposureOf(other)) byAddress.set(address, entry);
   }
-  if (trace.of !== 'send' || trace.record.event !== 'delivered') return message;
-  const deliveredWithTls = { ...message.deliveredWithTls };
-  for (const key of trace.record.recipients.map(keyOf))
-    deliveredWithTls[key] = trace.record.tls !== null && deliveredWithTls[key] !== false;
-  return { ...message, deliveredWithTls };
+  return [...byAddress.values(), ...Object.values(incoming).map((entry) => withTls(entry, receivedWithTls))];
 }
 
-export function entriesOf({ recipients, deliveredWithTls, receivedWithTls }: CountedMessage): ReportEntry[] {
-  return Object.entries(recipients).map(([key, entry]) => {
-    const hasTls = entry.direction === 'outgoing' ? deliveredWithTls[key] : receivedWithTls;
-    if (entry.method !== 'tlsUnknown' || hasTls === undefined) return entry;
-    return { ...entry, method: hasTls ? 'tls' : 'noTls' };
-  });
-}
+const withTls = (entry: ReportEntry, hasTls: boolean | undefined): ReportEntry =>
+  entry.method !== 'tlsUnknown' || hasTls === undefined
+    ? entry
+    : { ...entry, method: hasTls ? 'tls' : 'noTls' };
 
-type Time = Pick<ReportEntry, 'atMs' | 'month'>;
-
-const methodOf = (kind: ProtectionKind | 'none'): ReportMethod =>
+const methodOf = (kind: string): ReportMethod =>
   kind === 'smime' || kind === 'openpgp' || kind === 'pdf' || kind === 'webmail' ? kind : 'tlsUnknown';
 
-const passed = ({ recipients }: Decided) =>
-  recipients.filter((recipient) => recipient.end === 'delivered' && !isDecryptRequest(recipient));
-
-/** Counts the addresses that copies go to, since a rule may redirect a message or add a recipient. */
-function outgoing(decided: Decided, time: Time, isOurs: IsOurs): CountedMessage['recipients'] {
-  const entries: Record<string, ReportEntry> = {};
-  for (const recipient of passed(decided)) {
-    // Incoming mail that a rule forwards belongs to the domain that it was addressed to.
-    const isForwarded = isOurs(recipient.recipient) && !isOurs(decided.sender ?? '');
-    const internal = domainOf(isForwarded ? recipient.recipient : decided.sender);
-    const wasEncrypted = explainOutcome(recipient).kind === 'encrypted-before';
-    for (const { deliverTo, protection } of recipient.copies) {
-      const key = keyOf(deliverTo);
-      // An encrypted copy must not hide an unencrypted one for the same address.
-      if (isOurs(deliverTo) || entries[key]?.method === 'tlsUnknown') continue;
+/** Counts the addresses that copies go to, since a rule may redirect a message or add a recipient, even for incoming mail. */
+function outgoingOf({ atMs, sender, recipients }: Decided, isOurs: IsOurs, isFromOutside: boolean) {
+  const copies: Record<string, OutgoingCopy> = {};
+  for (const one of recipients) {
+    if (isFromOutside && !isOurs(one.recipient)) continue;
+    const internal = domainOf(isFromOutside ? one.recipient : sender);
+    for (const { queueId, deliverTo, protection } of one.copies) {
+      if (isOurs(deliverTo)) continue;
       const applied = methodOf(protectionKindOf(protection));
-      const method = applied === 'tlsUnknown' && wasEncrypted ? 'sender' : applied;
-      entries[key] = { ...time, direction: 'outgoing', internal, external: domainOf(deliverTo), method };
+      const method = applied === 'tlsUnknown' && isEncryptedBySender(one) ? 'sender' : applied;
+      const address = keyOf(deliverTo);
+      copies[keyOf(queueId, deliverTo)] = { atMs, address, internal, external: domainOf(deliverTo), method };
     }
   }
-  return entries;
+  return copies;
 }
 
-function incoming(decided: Decided, time: Time, isOurs: IsOurs): CountedMessage['recipients'] {
-  const { sender, verdict } = decided;
-  // A message of which only a part was encrypted counts as unencrypted.
-  const layers = verdict.layers.filter((layer) => layer.kind === 'encrypted' && layer.whole !== false);
-  const method = methodOf(arrivalProtection({ ...verdict, layers }, 'clear'));
-  const common = { ...time, direction: 'incoming', external: domainOf(sender), method } as const;
+function incomingOf({ atMs, sender, verdict, recipients }: Decided, isOurs: IsOurs, timeZone: string) {
+  const common = {
+    atMs,
+    month: monthOf(atMs, timeZone),
+    direction: 'incoming',
+    external: domainOf(sender),
+    method: methodOf(arrivedAs(verdict)),
+  } as const;
   return Object.fromEntries(
-    passed(decided)
-      .filter(({ recipient }) => isOurs(recipient))
+    recipients
+      .filter(({ recipient, end }) => end === 'delivered' && isOurs(recipient))
       .map(({ recipient }) => [keyOf(recipient), { ...common, internal: domainOf(recipient) }]),
   );
 }

@@ -2,7 +2,7 @@
 
 /** `sender`: the sender's own mail client had encrypted the outgoing message. */
 const ENCRYPTED_METHODS = ['smime', 'openpgp', 'pdf', 'webmail', 'sender'] as const;
-/** By the TLS of the adjacent hop. `tlsUnknown`: not delivered, or no record of the connection. */
+/** By the TLS of the adjacent hop. `tlsUnknown`: incoming, with no record of the connection. */
 const UNENCRYPTED_METHODS = ['tls', 'noTls', 'tlsUnknown'] as const;
 
 export const REPORT_METHODS = [...ENCRYPTED_METHODS, ...UNENCRYPTED_METHODS] as const;
@@ -11,7 +11,7 @@ export type ReportMethod = (typeof REPORT_METHODS)[number];
 export const REPORT_DIRECTIONS = ['outgoing', 'incoming'] as const;
 export type ReportDirection = (typeof REPORT_DIRECTIONS)[number];
 
-/** Each recipient of a message counts once. */
+/** Each recipient of a message counts once; an external one, when the next server has accepted the message. */
 export type MethodCounts = Readonly<Record<ReportMethod, number>>;
 
 export interface ReportCounts extends MethodCounts {

@@ -22,6 +22,7 @@ import { poll } from '#node/platform/runtime/poll.ts';
 import { isSharedNoticeId, spooledAtMs } from '#node/storage/spool/spool-id.ts';
 import { isRotatedAway, newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 import {
+  awaitsDelivery,
   type CountedMessage,
   entriesOf,
   type ReportEntry,
@@ -33,6 +34,7 @@ import { isEncrypted, type ReportDirection } from './report-methods.ts';
 const FOLLOW_MS = 5_000;
 const HOURS_KEPT = 32 * 24; // Covers the longest chart in any time zone.
 const MESSAGE_DAYS_MAX = 14; // Longer than a message usually stays in the queue.
+const QUEUED_DAYS_MAX = 366; // For a copy that is on hold.
 const READ_ROWS = 1000;
 
 export type Counts = Record<string, number>;
@@ -83,7 +85,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     const stored = (await store.getMany(messages.map(([key]) => key))) as (CountedMessage | undefined)[];
     const changes = countChanges();
     const writes = messages.map(([key, own], i): [string, unknown] => {
-      const before = stored[i] ?? UNCOUNTED;
+      const before = { ...UNCOUNTED, ...stored[i] };
       const after = own.reduce((message, record) => withRecord(message, record, isOurs, timeZone), before);
       for (const entry of entriesOf(before)) changes.add(entry, -1);
       for (const entry of entriesOf(after)) changes.add(entry, 1);
@@ -135,7 +137,18 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     prunedAtMs = performance.now();
     const prunedUntilMs = Date.now() - Math.min(keptDays, MESSAGE_DAYS_MAX) * DAY_MS;
     await store.put('progress', { ...(await readProgress()), prunedUntilMs });
-    await store.clear({ gt: 'message!', lt: `message!${sortable(prunedUntilMs)}` });
+    const queuedSinceMs = Date.now() - QUEUED_DAYS_MAX * DAY_MS;
+    for (let gt = 'message!'; !isClosing; ) {
+      const rows = await store
+        .iterator({ gt, lt: `message!${sortable(prunedUntilMs)}`, limit: READ_ROWS })
+        .all();
+      if (rows.length === 0) break;
+      const settled = rows.filter(
+        ([, message]) => !awaitsDelivery({ ...UNCOUNTED, ...(message as CountedMessage) }, queuedSinceMs),
+      );
+      await store.batch(settled.map(([key]) => ({ type: 'del', key })));
+      gt = rows.at(-1)![0];
+    }
     await store.clear({ gt: 'hour!', lt: `hour!${sortable(Date.now() / HOUR_MS - HOURS_KEPT)}` });
   }
 

@@ -12,6 +12,9 @@ import type { CheckResults } from '#domain/policy/mail-authentication.ts';
 import type { Reason } from '#domain/policy/reasons.ts';
 import type { RuleSetRef } from './requests.ts';
 
+/** The reason recorded for a message that a cloud mail server routed through the gateway a second time. */
+export const ALREADY_PROCESSED = 'already processed by this gateway';
+
 export interface RecipientReport {
   readonly recipient: string;
   readonly rule: string | null;

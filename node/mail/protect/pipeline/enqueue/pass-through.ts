@@ -20,7 +20,7 @@ import { hasOurStatus } from '#domain/mail/status.ts';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { queueIdOf } from '#node/storage/queue/queue-header.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
-import type { MailReport } from '../contracts/report.ts';
+import { ALREADY_PROCESSED, type MailReport } from '../contracts/report.ts';
 import type { FactsResponse } from '../contracts/requests.ts';
 import { addLoopMarks } from './cloud-marks.ts';
 
@@ -100,5 +100,5 @@ async function passThroughReason(
   for (const recipient of envelope.recipients) if (!(await hasValidLoopMark(recipient))) return null;
   if (session.zone === 'outside' && stripForged(entity, await hasOurStatus(fields, mac)).length > 0)
     return null;
-  return 'already processed by this gateway';
+  return ALREADY_PROCESSED;
 }

@@ -14,7 +14,12 @@ import { type ListRequest, listMessages } from '#node/admin/features/mail/messag
 import { pruneRejections } from '#node/admin/features/mail/messages/rejection-index.ts';
 import { traceQuerySchema, traceResponseSchema } from '#node/admin/features/mail/messages/trace-query.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
-import { traceMessage, traceRejection } from '../../../../support/node/admin/server/tracked-messages.ts';
+import {
+  append,
+  isOurs,
+  traceMessage,
+  traceRejection,
+} from '../../../../support/node/admin/server/tracked-messages.ts';
 
 const NOW = Date.now();
 const ALL: ListRequest = { search: '', state: null, before: null, limit: 50, rejected: 'include' };
@@ -28,7 +33,7 @@ describe('the message search', () => {
   let there: string;
   const open = async (): Promise<void> => {
     gateways = await Promise.all(
-      layouts.map((one) => localTraces(one, pino({ level: 'silent' }), RECORDS, () => false)),
+      layouts.map((one) => localTraces(one, pino({ level: 'silent' }), RECORDS, isOurs)),
     );
   };
   const close = () => Promise.all(gateways.map((gateway) => gateway.close()));
@@ -157,6 +162,55 @@ describe('the message search', () => {
     assert.deepEqual(await found({ direction: 'internal' }), ['internal']);
     assert.deepEqual(await found({ status: 'quarantined' }), ['half-held']);
     assert.deepEqual(await found({ status: 'delivered', search: 'half-held' }), ['half-held']);
+  });
+
+  it('judges protection by where each copy went, not by whom the message was addressed to', async () => {
+    const verdict = { layers: [{ kind: 'encrypted', technology: 'smime', outcome: 'opened' }] };
+    const inbound = { from: 'bob@p.example', verdict };
+    const [archive, home] = [{ 'archive@example.org': 'clear' }, { 'ann@home.example': 'clear' }];
+    send(here, 'archived', { 'bob@p.example': 'smime encrypted' }, { copiedTo: archive });
+    send(here, 'in-archived', { 'ann@example.org': 'clear' }, { ...inbound, copiedTo: archive });
+    send(here, 'in-forwarded', { 'ann@example.org': 'clear' }, { ...inbound, copiedTo: home });
+    send(here, 'forwarded', { 'joe@example.org': 'clear' }, { copiedTo: home });
+    assert.deepEqual(await found({ encryption: 'encrypted' }), ['in-archived', 'archived']);
+    assert.deepEqual(await found({ encryption: 'unencrypted', direction: 'outbound' }), [
+      'forwarded',
+      'in-forwarded',
+    ]);
+    assert.equal((await traces.get('archived')).mail?.answers[0]?.kind, 'encrypted');
+  });
+
+  it('still counts and finds the rule from whose quarantine a message was released', async () => {
+    send(here, 'released', { 'bob@p.example': 'hold' }, { rule: 'Executables' });
+    send(here, 'released', { 'bob@p.example': 'clear' });
+    const { sources } = await gateways[0]!.answer({ ask: 'rule-hits', sinceMs: 0 });
+    assert.deepEqual(
+      sources[0]?.hits?.map(({ rule, messages }) => `${rule} ${messages}`),
+      ['executables 1', 'outgoing 1'],
+    );
+    assert.deepEqual(await found({ rule: 'Executables' }), ['released']);
+  });
+
+  it("shows an organisation's operators their own part of a shared delivery, and their own recalls", async () => {
+    const to = { 'a@town.example': 'clear', 'secret@clinic.example': 'clear' };
+    send(here, 'shared', to, { from: 'bob@p.example', isOneCopy: true });
+    send(here, 'recalled', { 'bob@p.example': 'webmail' });
+    append(here, 'protect', {
+      event: 'mailbox',
+      act: 'taken-back',
+      atMs: NOW,
+      spoolId: 'recalled',
+      recipient: 'bob@p.example',
+    });
+    const has = (address: string): boolean => /@(town\.example|example\.org)$/.test(address);
+    const own = clusterTraces(
+      queryGateways,
+      scopedTraceView({ organisation: 'town', has, hasTyped: has, hasDomain: () => false }),
+    );
+    const { mail } = await own.get('shared');
+    assert.equal(mail?.status, 'delivered');
+    assert.doesNotMatch(JSON.stringify(mail), /secret/);
+    assert.equal((await own.get('recalled')).mail?.status, 'recalled');
   });
 
   it('describes each queued copy by its own protection', async () => {

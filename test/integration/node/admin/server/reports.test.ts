@@ -25,6 +25,7 @@ import { openReportTally } from '#node/admin/features/monitoring/reports/report-
 import { reportsService } from '#node/admin/features/monitoring/reports/reports-service.ts';
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
+import { ALREADY_PROCESSED } from '#node/mail/protect/pipeline/contracts/report.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
 import {
@@ -57,6 +58,7 @@ const decided = (spoolId: string, recipients: object[], more = {}) => ({
 const sent = (traceId: string, recipient: string, tls: string | null, event = 'delivered') => ({
   ...{ event, traceId, queueId: 'q', atMs: START_MS, recipients: [recipient], nextHop: 'mx', reply: '', tls },
 });
+type Decision = { spoolId: string; atMs: number; recipients: object[] };
 const received = (spoolId: string, tls: string | null) => ({
   ...{ event: 'received', spoolId, atMs: START_MS, sender: null, recipients: [], sizeBytes: 1 },
   ...{ zone: 'outside', listener: 'outside', peer: '', helo: '', tls },
@@ -89,6 +91,16 @@ async function stage(t: TestContext) {
       file,
       write: (journal: string, ...records: object[]) =>
         appendFileSync(file(journal), records.map((record) => `${JSON.stringify(record)}\n`).join('')),
+      /** Records the decisions, and the delivery of every copy at the same time. */
+      deliver(...decisions: Decision[]) {
+        const deliveries = decisions.flatMap(({ spoolId, atMs, recipients }) =>
+          (recipients as ReturnType<typeof to>[])
+            .flatMap(({ copies }) => copies)
+            .map(({ deliverTo }) => ({ ...sent(spoolId, deliverTo, TLS), atMs })),
+        );
+        this.write('protect', ...decisions);
+        this.write('send', ...deliveries);
+      },
       answer: (request: unknown) =>
         localReports(tally, (address) => models.people.organisationOf(address))(
           reportRequestSchema.parse(request),
@@ -153,9 +165,11 @@ it('counts each recipient once by method and TLS, whatever the order of the reco
   ]);
   first.write('protect', message, message);
   first.write('send', sent('m1', 'late@b.example', TLS, 'deferred'));
-  assert.ok(brief(await report()).includes('outgoing b.example tlsUnknown 1'));
+  assert.deepEqual(brief(await report()), ['outgoing b.example tls 1']);
+  first.write('send', ...['x@a.example', 'y@A.example', 'own@a.example'].map((one) => sent('m1', one, null)));
+  second.write('send', sent('m4', 'x@a.example', TLS));
   first.write('send', sent('m1', 'late@b.example', null));
-  first.write('protect', decided('m1', [to('held@c.example', 'webmail')]));
+  first.deliver(decided('m1', [to('held@c.example', 'webmail')]));
   const inward = { zone: 'outside', sender: 'x@a.example' };
   const verdict = { ...NO_PROTECTION, layers: [{ kind: 'encrypted', technology: 'openpgp' }] };
   second.write('receive', received('m2', TLS), received('m3', null));
@@ -192,17 +206,42 @@ it('counts a partly encrypted message as unencrypted, and a forwarded one in bot
     protection: 'clear',
   }));
   const inward = { zone: 'outside', sender: 'x@a.example', verdict };
-  first.write('protect', decided('m1', [to('anna@example.org', '', { copies })], inward));
+  first.deliver(decided('m1', [to('anna@example.org', '', { copies })], inward));
   assert.deepEqual(brief(await service.monthly({ month: MONTH, by: 'internal' })), [
     'incoming example.org tlsUnknown 1',
-    'outgoing example.org tlsUnknown 1',
+    'outgoing example.org tls 1',
   ]);
+});
+
+it('counts only mail that has left: once, and in the month of its delivery', async (t) => {
+  const { first, second, report } = await stage(t);
+  const names = ['queued', 'bounced', 'deleted', 'before', 'after', 'late'];
+  const message = decided(
+    'm1',
+    names.map((name) => to(`x@${name}.example`, 'clear')),
+  );
+  first.write('protect', message);
+  first.write(
+    'send',
+    sent('m1', 'x@bounced.example', TLS, 'bounced'),
+    sent('m1', 'x@deleted.example', null, 'removed'),
+    sent('m1', 'x@before.example', TLS),
+  );
+  // The second gateway takes the message over, decides it again, and sends the remaining copies.
+  second.write('protect', message);
+  second.write('send', sent('m1', 'x@after.example', TLS), {
+    ...sent('m1', 'x@late.example', TLS),
+    atMs: END_MS,
+  });
+  first.deliver(decided('m2', [to('x@loop.example', 'untouched', { reasons: [ALREADY_PROCESSED] })]));
+  assert.deepEqual(brief(await report()), ['outgoing after.example tls 1', 'outgoing before.example tls 1']);
+  assert.deepEqual(brief(await report(addMonths(MONTH, 1))), ['outgoing late.example tls 1']);
 });
 
 it("begins a month at midnight in the gateway's time zone", async (t) => {
   const { first, report } = await stage(t);
   const at = (atMs: number) => decided(`m${atMs}`, [to(`x@${atMs}.example`, 'pdf')], { atMs });
-  first.write('protect', at(START_MS - 1), at(START_MS), at(END_MS - 1), at(END_MS));
+  first.deliver(at(START_MS - 1), at(START_MS), at(END_MS - 1), at(END_MS));
   assert.deepEqual(
     brief(await report()),
     [START_MS, END_MS - 1].map((ms) => `outgoing ${ms}.example pdf 1`),
@@ -214,7 +253,7 @@ it("begins a month at midnight in the gateway's time zone", async (t) => {
 it('keeps its counts when journals are moved or rotated, and names what is missing', async (t) => {
   const { first, report, peer } = await stage(t);
   const file = first.file('protect');
-  first.write('protect', decided('m1', [to('x@a.example', 'pdf')]));
+  first.deliver(decided('m1', [to('x@a.example', 'pdf')]));
   await report();
   await first.restart(() => {
     copyFileSync(file, `${file}.copy`);
@@ -228,6 +267,7 @@ it('keeps its counts when journals are moved or rotated, and names what is missi
       `${JSON.stringify(decided('m9', [to('x@a.example', 'pdf')], { atMs: untilMs }))}\n`,
     );
     renameSync(`${file}.new`, file);
+    first.write('send', sent('m9', 'x@a.example', TLS));
   });
   peer.isUp = false;
   const result = await report();
@@ -266,8 +306,7 @@ it('shows and sends each organisation only its own mail', async (t) => {
   const organisations = organisationsService(real.parts);
   await organisations.add({ name: 'clinic' }, real.by('cli'));
   await organisations.giveDomain({ domain: 'clinic.example', organisation: 'clinic' }, real.by('cli'));
-  first.write(
-    'protect',
+  first.deliver(
     decided('m1', [to('x@secret.example', 'pdf')]),
     decided('m2', [to('x@=lab.example', 'pdf')], { sender: 'cleo@clinic.example' }),
   );
@@ -291,7 +330,7 @@ it('shows and sends each organisation only its own mail', async (t) => {
 
 it('emails each month once, late if need be, and waits a while for a missing gateway', async (t) => {
   const { real, deps, first, peer, service, emails, advanceTo } = await stage(t);
-  first.write('protect', decided('m1', [to('x@a.example', 'clear')]));
+  first.deliver(decided('m1', [to('x@a.example', 'clear')]));
   /** Each run is a newly started leader, and a gateway that does not lead. */
   async function run() {
     await Promise.all([true, false].map((leads) => monthlyReportJob(deps, async () => leads)()));
@@ -318,10 +357,7 @@ it('emails each month once, late if need be, and waits a while for a missing gat
 it('counts a backlog from many domains without blocking the event loop', async (t) => {
   const { first, report } = await stage(t);
   const length = 12_000;
-  first.write(
-    'protect',
-    ...Array.from({ length }, (_, n) => decided(`m${n}`, [to(`x@${n}.example`, 'pdf')])),
-  );
+  first.deliver(...Array.from({ length }, (_, n) => decided(`m${n}`, [to(`x@${n}.example`, 'pdf')])));
   const delay = monitorEventLoopDelay();
   const startedMs = performance.now();
   delay.enable();

@@ -6,10 +6,10 @@ import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { describeReasons, reason } from '#domain/policy/reasons.ts';
 import { journals } from './trace-fixture.ts';
 
-const append = (folder: string, journal: string, record: object): void =>
+export const append = (folder: string, journal: string, record: object): void =>
   appendFileSync(join(folder, `${journal}.jsonl`), `${JSON.stringify(record)}\n`);
 
-const isOurs = (address: string): boolean => address.endsWith('@example.org');
+export const isOurs = (address: string): boolean => address.endsWith('@example.org');
 
 interface TracedMessage {
   readonly spoolId: string;
@@ -17,6 +17,11 @@ interface TracedMessage {
   readonly from: string;
   /** The protection of each recipient's copy, or `hold` for a quarantined one. */
   readonly to: Readonly<Record<string, string>>;
+  /** The protection of further copies that a rule makes of the first recipient's message. */
+  readonly copiedTo?: Readonly<Record<string, string>>;
+  /** All recipients share one queue entry and one SMTP transaction. */
+  readonly isOneCopy?: boolean;
+  readonly rule?: string;
   readonly verdict?: object;
   /** The last event of each copy. */
   readonly event?: 'delivered' | 'deferred';
@@ -24,7 +29,7 @@ interface TracedMessage {
 
 /** `example.org` is the only internal domain. */
 export function traceMessage(folder: string, message: TracedMessage): void {
-  const { spoolId, atMs, from: sender, to, verdict, event = 'delivered' } = message;
+  const { spoolId, atMs, from: sender, to, verdict, event = 'delivered', copiedTo = {}, isOneCopy } = message;
   const zone = isOurs(sender) ? 'inside' : 'outside';
   append(folder, 'receive', {
     ...journals.receive[0],
@@ -36,26 +41,38 @@ export function traceMessage(folder: string, message: TracedMessage): void {
   });
   const recipients = Object.entries(to).map(([recipient, protection], n) => {
     const direction = zone === 'outside' ? 'incoming' : isOurs(recipient) ? 'internal' : 'outgoing';
-    const copy = { queueId: `${spoolId}.${n}.0123456789ab`, deliverTo: recipient, protection };
+    const copy = {
+      queueId: `${spoolId}.${isOneCopy ? 0 : n}.0123456789ab`,
+      deliverTo: recipient,
+      protection,
+    };
+    const others = Object.entries(n === 0 ? copiedTo : {}).map(([deliverTo, protection], i) => ({
+      queueId: `${spoolId}.${100 + i}.0123456789ab`,
+      deliverTo,
+      protection,
+    }));
     return {
       recipient,
-      rule: zone === 'outside' ? 'Incoming' : 'Outgoing',
+      rule: message.rule ?? (zone === 'outside' ? 'Incoming' : 'Outgoing'),
       ...describeReasons([reason(`step.direction.${direction}`)]),
       ...(protection === 'hold'
         ? { end: 'hold', why: 'recipient-key-missing', copies: [] }
-        : { end: 'delivered', why: '', copies: [copy] }),
+        : { end: 'delivered', why: '', copies: [copy, ...others] }),
     };
   });
   const decided = { spoolId, atMs, sender, recipients, verdict: { ...NO_PROTECTION, ...verdict } };
   append(folder, 'protect', { ...journals.protect[0], ...decided, messageId: `<${spoolId}@mail.test>` });
-  for (const { queueId, deliverTo } of recipients.flatMap(({ copies }) => copies))
+  for (const [queueId, same] of Map.groupBy(
+    recipients.flatMap(({ copies }) => copies),
+    (copy) => copy.queueId,
+  ))
     append(folder, 'send', {
       ...journals.send[0],
       atMs,
       event,
       traceId: spoolId,
       queueId,
-      recipients: [deliverTo],
+      recipients: same.map(({ deliverTo }) => deliverTo),
     });
 }
 

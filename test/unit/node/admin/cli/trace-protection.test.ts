@@ -105,10 +105,16 @@ it('names no rule where none has decided', async () => {
 it('tells a queue entry on hold from a quarantined message, also in the filter', async () => {
   const facts = { atMs: 0, sender: null, recipients: [], state: 'held', protections: [], gateways: [] };
   const rows = ['on-hold', 'quarantined'].map((status, n) => ({ ...facts, spoolId: `id${n}`, status }));
+  const list = (_path: string, input: unknown) => {
+    const { state, status } = input as Record<string, string>;
+    return {
+      rows: rows.filter((row) => row.state === state || row.status === status),
+      next: null,
+      silent: [],
+    };
+  };
   const listed = async (...words: string[]) =>
-    (await runWith(() => ({ rows, next: null, silent: [] }), 'trace', ...words)).text.match(
-      /on hold|quarantined/g,
-    );
+    (await runWith(list, 'trace', ...words)).text.match(/on hold|quarantined/g);
   assert.deepEqual(await listed('--state', 'held'), ['on hold', 'quarantined']);
   assert.deepEqual(await listed('--state', 'on-hold'), ['on hold']);
   assert.deepEqual(await listed('--state', 'quarantined'), ['quarantined']);
