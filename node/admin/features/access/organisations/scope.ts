@@ -6,6 +6,7 @@ import type { ReadModels } from '#projections/read-models.ts';
 
 export interface Scope {
   readonly organisation: string;
+  domains(): string[];
   /** Whether the address is in one of its mail domains. */
   has(address: string): boolean;
   /** Like `has`, for user input. Parses the address as the services do, and throws if it is invalid. */
@@ -23,6 +24,8 @@ export function scopeOf(models: UserModels, organisation: string, today: UserMod
     today.people.organisationOf(address) === organisation;
   return {
     organisation,
+    domains: () =>
+      [...models.people.domains()].map(({ domain }) => domain).filter((domain) => has(`x@${domain}`)),
     has,
     hasTyped: (address) => has(addressOf(address)),
     hasDomain: (domain) => has(`x@${domainOf(domain)}`),

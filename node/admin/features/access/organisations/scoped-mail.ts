@@ -6,6 +6,7 @@
 import type { TraceView } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { termsOf } from '#node/admin/features/mail/messages/message-terms.ts';
 import { rejectionFilter } from '#node/admin/features/mail/messages/rejections.ts';
+import { DOMAINS_MAX } from '#node/admin/features/mail/messages/trace-query.ts';
 import type { MailParts, Sent } from '#node/admin/features/mail/messages/trace-records.ts';
 import { matchesSearch } from '#node/admin/features/mail/messages/trace-search.ts';
 import type { HeldAct, QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
@@ -13,6 +14,13 @@ import { notFound, type Scope } from './scope.ts';
 
 /** Matches are checked again against the visible part, so that a search cannot reveal other recipients. */
 export const scopedTraceView = (scope: Scope): TraceView => ({
+  narrowed(request) {
+    const domains = scope.domains();
+    // Gateways running an earlier version do not know `within`, so it is added only to queries that they reject anyway.
+    const mayNarrow =
+      (request.matchesAnyPart || request.rejected || request.address) && domains.length <= DOMAINS_MAX;
+    return mayNarrow ? { ...request, within: { organisation: scope.organisation, domains } } : request;
+  },
   of: (parts) => visibleParts(parts, scope),
   isFoundBy: (request, spoolId, parts) => matchesSearch(request, spoolId, termsOf(parts)),
   ofRejection(request, rejection) {

@@ -108,6 +108,8 @@ interface Source {
 
 /** Restricts what a reader sees. */
 export interface TraceView {
+  /** Keeps the search away from mail that the reader cannot see, which would fill its pages and show in its cursor. */
+  narrowed?(request: TraceSearch): TraceSearch;
   /** The visible part of a message, or null if there is none. */
   of(mail: MailParts): MailParts | null;
   isFoundBy(request: TraceSearch, spoolId: string, visible: MailParts): boolean;
@@ -144,7 +146,7 @@ async function searchAll(
 ): Promise<MailPage> {
   const { compare } = directionOf(request);
   const { before, limit, state, status } = request;
-  const found = selectSources(await queryGateways({ ask: 'find', ...request }));
+  const found = selectSources(await queryGateways({ ask: 'find', ...(view.narrowed?.(request) ?? request) }));
   const moments = [...new Set(found.sources.flatMap(({ answer }) => answer.moments))].sort(compare);
   const rejected = rejectionsIn(found);
   const timeKeys = [...moments, ...rejected.keys()].sort(compare);

@@ -43,6 +43,7 @@ export function termsOf(parts: MailParts): Set<string> {
   for (const { rule, organisation } of parts.holds ?? []) addRule(rule, organisation);
   for (const { rule, ruleBook, copies } of decided?.recipients ?? []) {
     addRule(rule, ruleBook?.organisation);
+    add('organisation', ruleBook?.organisation);
     for (const { protection } of copies) add('left', protectionKindOf(protection));
   }
   for (const { nextHop } of sent) {

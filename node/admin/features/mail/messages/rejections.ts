@@ -86,9 +86,12 @@ export function rejectionFilter(request: TraceSearch): (rejection: SmtpRejection
     text === '' || values.some((value) => value?.toLowerCase().includes(text));
   const isAddress = (value: string | null): boolean =>
     address.startsWith('@') ? lower(value ?? '').endsWith(address) : lower(value ?? '') === address;
+  const isWithin = (value: string | null): boolean =>
+    request.within?.domains.some((domain) => lower(value ?? '').endsWith(`@${domain}`)) ?? true;
   return (rejection) => {
     const { id, sender, recipients, peer, helo, reply, rule } = rejection;
     return (
+      [rejection.zone === 'inside' ? sender : null, ...recipients].some(isWithin) &&
       (!request.direction || request.direction === rejectionDirection(rejection)) &&
       (address === '' || [sender, ...recipients].some(isAddress)) &&
       contains([sender], lower(request.from)) &&

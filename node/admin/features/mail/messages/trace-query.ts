@@ -21,6 +21,7 @@ import { PROTECTION_FILTERS } from './trace-terms.ts';
 
 export const ROWS_MAX = 100;
 export const TEXT_CHARS_MAX = 1000; // Fits the longest Message-ID.
+export const DOMAINS_MAX = 100; // Each takes two posting lists, and the query must fit in a URL.
 export const DECISION_TIMES_MAX = 100;
 
 const spoolId = z.string().min(1).max(100);
@@ -55,6 +56,9 @@ export const traceQuerySchema = z.discriminatedUnion('ask', [
     /** Gateways running an earlier version do not respond to this, so their replicas are used instead. */
     isOldestFirst: z.literal(true).optional(),
     matchesAnyPart: z.literal(true).optional(),
+    within: z
+      .strictObject({ organisation: z.string(), domains: z.array(z.string()).max(DOMAINS_MAX).readonly() })
+      .optional(),
     limit: z.number().int().min(1).max(ROWS_MAX),
   }),
   z.strictObject({ ask: z.literal('parts'), spoolIds: z.array(spoolId).max(ROWS_MAX) }),

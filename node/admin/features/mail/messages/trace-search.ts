@@ -62,6 +62,8 @@ export interface TraceSearch {
   readonly matchesAnyPart?: true | undefined;
   /** Whether SMTP rejections are searched as well as, or instead of, accepted messages. */
   readonly rejected?: 'include' | 'only' | undefined;
+  /** Only messages that this organisation's rules decided, or with an address in one of its domains. */
+  readonly within?: { readonly organisation: string; readonly domains: readonly string[] } | undefined;
   readonly sinceMs?: number | undefined;
   readonly untilMs?: number | undefined;
 }
@@ -123,8 +125,14 @@ function exactCriteria(request: TraceSearch): string[][] {
     }),
     ...(request.left ? [protectionTerms(request.left)] : []),
     ...(address ? [[termOf('from', address), termOf('to', address)]] : []),
+    ...(request.within ? [organisationTerms(request.within)] : []),
   ];
 }
+
+const organisationTerms = ({ organisation, domains }: NonNullable<TraceSearch['within']>): string[] => [
+  termOf('organisation', organisation),
+  ...domains.flatMap((domain) => [termOf('from', `@${domain}`), termOf('to', `@${domain}`)]),
+];
 
 const isAddressField = (field: TermField): boolean => field === 'from' || field === 'to';
 

@@ -30,6 +30,7 @@ export type TermField =
   | 'server'
   | 'rule'
   | 'hit'
+  | 'organisation'
   | 'left'
   | 'state'
   | 'status'

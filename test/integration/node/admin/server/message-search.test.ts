@@ -63,6 +63,18 @@ describe('the message search', () => {
       }),
     );
   const traces = clusterTraces(queryGateways);
+  /** As seen by the operators of the organisation that owns these domains. */
+  function tracesOf(...domains: string[]) {
+    const has = (address: string): boolean => domains.some((domain) => address.endsWith(`@${domain}`));
+    const scope = {
+      organisation: 'town',
+      domains: () => domains,
+      has,
+      hasTyped: has,
+      hasDomain: () => false,
+    };
+    return clusterTraces(queryGateways, scopedTraceView(scope));
+  }
   let count = 0;
   const send = (folder: string, spoolId: string, to: Record<string, string>, more = {}): void =>
     traceMessage(folder, { spoolId, atMs: NOW + ++count, from: 'ann@example.org', to, ...more });
@@ -202,11 +214,7 @@ describe('the message search', () => {
       spoolId: 'recalled',
       recipient: 'bob@p.example',
     });
-    const has = (address: string): boolean => /@(town\.example|example\.org)$/.test(address);
-    const own = clusterTraces(
-      queryGateways,
-      scopedTraceView({ organisation: 'town', has, hasTyped: has, hasDomain: () => false }),
-    );
+    const own = tracesOf('town.example', 'example.org');
     const { mail } = await own.get('shared');
     assert.equal(mail?.status, 'delivered');
     assert.doesNotMatch(JSON.stringify(mail), /secret/);
@@ -229,9 +237,19 @@ describe('the message search', () => {
     reject(here, 'a@p.example', 'gone@town.example');
     reject(here, 'b@p.example', 'gone@clinic.example');
     reject(here, 'forged@town.example', 'gone@clinic.example');
-    const has = (address: string): boolean => address.endsWith('@town.example');
-    const view = scopedTraceView({ organisation: 'town', has, hasTyped: has, hasDomain: () => false });
-    assert.deepEqual(await found({}, clusterTraces(queryGateways, view)), ['!a@p.example']);
+    assert.deepEqual(await found({}, tracesOf('town.example')), ['!a@p.example']);
+  });
+
+  it("neither stops at another organisation's mail nor reveals it in the cursor", async () => {
+    send(here, 'own', { 'a@town.example': 'clear' }, { from: 'bob@p.example' });
+    for (let n = 0; n < 12; n++) {
+      send(here, `m${n}`, { 'patient@p.example': 'clear' });
+      reject(here, 'patient@p.example');
+    }
+    const town = tracesOf('town.example');
+    const probe = await listMessages(town, { ...ALL, search: 'patient', limit: 1 });
+    assert.deepEqual(probe, { rows: [], rejections: [], next: null, silent: [] });
+    assert.equal((await listMessages(town, { ...ALL, limit: 1 })).rows[0]?.spoolId, 'own');
   });
 
   it('upgrades the index of an earlier version without losing messages that the journals no longer have', async () => {

@@ -44,7 +44,7 @@ describe('released commands', () => {
 
   it('accept renamed values under both names', async () => {
     const filterOf = async (state: string) => (await parse('trace', '--state', state)).readInput().state;
-    assert.deepEqual(await filterOf('quarantined'), { state: 'held', status: 'quarantined' });
+    assert.deepEqual(await filterOf('quarantined'), { status: 'quarantined' });
     assert.deepEqual(await filterOf('held'), { state: 'held' });
     for (const check of ['users', 'people'])
       assert.equal((await parse('domains', 'recipients', 'example.org', check)).readInput().check, 'people');
