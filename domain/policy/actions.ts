@@ -5,6 +5,8 @@
  */
 import { z } from 'zod';
 import { FIELD_NAME } from './message-conditions.ts';
+import { type Reason, reason } from './reasons.ts';
+import { EMAIL_EXPECTED } from './schema-problems.ts';
 
 const headerName = z.string().regex(FIELD_NAME, 'expected a header field name');
 /** A line break would inject another header field. */
@@ -17,7 +19,7 @@ const method = z.enum(['smime', 'openpgp', 'pdf', 'webmail']);
 const mailbox = z
   .string()
   .max(320)
-  .regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'expected an email address');
+  .regex(/^[^\s@<>"]+@[^\s@<>"]+$/, EMAIL_EXPECTED);
 
 /** Per action. Distribution lists belong on the mail server. */
 const ADDRESSES_MAX = 20;
@@ -129,16 +131,16 @@ export const isRedirected = ({ actions }: Pass): boolean =>
 export const ACTION_NAMES: readonly string[] = Object.keys(CARDINALITY);
 
 /** Finds passes of a rule that contradict each other. Each problem is returned with the index of its pass. */
-export function passOrderProblems(passes: readonly Pass[]): [number, string][] {
+export function passOrderProblems(passes: readonly Pass[]): [number, Reason][] {
   const terminalActionOf = ({ actions }: Pass): string | null =>
     actions.find((action) => TERMINAL_ACTIONS.includes(action.do))?.do ?? null;
   const isUnencrypted = ({ actions }: Pass): boolean => !actions.some((action) => action.do === 'encrypt');
-  return passes.flatMap((pass, index): [number, string][] => {
+  return passes.flatMap((pass, index): [number, Reason][] => {
     const ended = passes
       .slice(0, index)
       .map(terminalActionOf)
       .find((end) => end !== null);
-    if (ended) return [[index, `this pass is never reached: an earlier '${ended}' ends processing`]];
+    if (ended) return [[index, reason('problem.passUnreached', { action: ended })]];
     if (terminalActionOf(pass) === 'hold' && index > 0)
       return [
         [index, "'hold' keeps all copies back, those of the passes before it, too: make a rule of its own"],
@@ -147,14 +149,12 @@ export function passOrderProblems(passes: readonly Pass[]): [number, string][] {
       .slice(0, index)
       .filter((other) => other.deliverTo === pass.deliverTo && !isRedirected(other) && !isRedirected(pass))
       .some((other) => terminalActionOf(pass) === null && isUnencrypted(other) !== isUnencrypted(pass));
-    return duplicates
-      ? [[index, 'the same address would receive both an encrypted and an unencrypted copy']]
-      : [];
+    return duplicates ? [[index, reason('problem.bothCopies')]] : [];
   });
 }
 
 /** Finds mutually exclusive actions, which the schema cannot detect. */
-export function passProblems(pass: Pass): string[] {
+export function passProblems(pass: Pass): Reason[] {
   const { actions, deliverTo } = pass;
   const names = actions.map((action) => action.do);
   const main = names.filter((name) => CARDINALITY[name] !== 'beside' && name !== 'makeKeys');
@@ -165,12 +165,10 @@ export function passProblems(pass: Pass): string[] {
   );
   const terminal = names.find((name) => TERMINAL_ACTIONS.includes(name));
   return [
-    ...(alone && main.length > 1 ? [`'${alone}' must be the only action in its pass`] : []),
-    ...[...new Set(duplicates)].map((name) => `'${name}' appears twice`),
+    ...(alone && main.length > 1 ? [reason('problem.actionAlone', { action: alone })] : []),
+    ...[...new Set(duplicates)].map((name) => reason('problem.actionTwice', { action: name })),
     // Otherwise a rule that was only meant to notify someone would send the message unencrypted, or not at all.
-    ...(main.length === 0
-      ? [`'${names[0]}' must be combined with an action for the message, for example 'nothing'`]
-      : []),
+    ...(main.length === 0 ? [reason('problem.mainActionMissing', { action: String(names[0]) })] : []),
     ...(terminal && names.includes('forward') ? [`'forward' has no effect together with '${terminal}'`] : []),
     ...(isRedirected(pass) && deliverTo !== undefined
       ? ["'deliverTo' and 'forward' with 'instead' exclude each other"]

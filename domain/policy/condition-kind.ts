@@ -6,6 +6,7 @@
  */
 import { z } from 'zod';
 import type { DirectoryNames, MailFacts, RecipientFacts } from './facts.ts';
+import type { Reason } from './reasons.ts';
 import type { Definitions } from './rule-set-definitions.ts';
 
 export type Test = (mail: MailFacts, recipient: RecipientFacts) => boolean;
@@ -33,9 +34,9 @@ export interface ConditionDefinition<Operand> {
   /** The tested value, to explain why the condition did or did not match. */
   sees(mail: MailFacts, recipient: RecipientFacts, operand: Operand): string;
   /** Errors that the schema cannot detect. They make the rule set invalid. */
-  problems?(operand: Operand, names: Definitions): readonly string[];
+  problems?(operand: Operand, names: Definitions): readonly Reason[];
   /** Warnings that the condition can never match; the rule set stays valid. `people` is null if the directory is not consulted. */
-  doubts?(operand: Operand, names: Definitions, people: DirectoryNames | null): readonly string[];
+  doubts?(operand: Operand, names: Definitions, people: DirectoryNames | null): readonly Reason[];
   readonly field: ConditionField;
   /** The field's initial value. */
   readonly begin: Operand;

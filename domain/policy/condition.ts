@@ -8,7 +8,9 @@ import type { ConditionDefinition, Test } from './condition-kind.ts';
 import { DIRECTORY_CONDITIONS } from './directory-conditions.ts';
 import type { DirectoryNames } from './facts.ts';
 import { AUTHENTICATION_CONDITIONS, MESSAGE_CONDITIONS } from './message-conditions.ts';
+import type { Reason } from './reasons.ts';
 import type { Definitions } from './rule-set-definitions.ts';
+import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 
 const DEPTH_MAX = 16; // An auditor could not follow deeper nesting.
 
@@ -65,16 +67,10 @@ export function definitionOf(single: SingleCondition): { definition: AnyDefiniti
   return { definition: DEFINITIONS[kind], operand };
 }
 
-export interface ConditionProblem {
-  /** Path within the condition, such as `.all.1.not`; empty for the condition itself. */
-  readonly path: string;
-  readonly message: string;
-}
-
-type Check = (definition: AnyDefinition, operand: unknown) => readonly string[] | undefined;
+type Check = (definition: AnyDefinition, operand: unknown) => readonly Reason[] | undefined;
 
 /** Errors that the schema cannot detect. */
-export function conditionProblems(c: Condition, definitions: Definitions): ConditionProblem[] {
+export function conditionProblems(c: Condition, definitions: Definitions): RuleSetProblem[] {
   return collectProblems(c, (definition, operand) => definition.problems?.(operand, definitions));
 }
 
@@ -83,19 +79,19 @@ export function conditionWarnings(
   c: Condition,
   definitions: Definitions,
   people: DirectoryNames | null,
-): ConditionProblem[] {
+): RuleSetProblem[] {
   return collectProblems(c, (definition, operand) => definition.doubts?.(operand, definitions, people));
 }
 
-function collectProblems(c: Condition, check: Check, path = '', depth = 0): ConditionProblem[] {
+function collectProblems(c: Condition, check: Check, path = '', depth = 0): RuleSetProblem[] {
   if (depth > DEPTH_MAX) return [{ path, message: 'groups are nested too deeply' }];
-  const inner = (member: Condition, step: string): ConditionProblem[] =>
+  const inner = (member: Condition, step: string): RuleSetProblem[] =>
     collectProblems(member, check, `${path}.${step}`, depth + 1);
   if ('all' in c) return c.all.flatMap((member, i) => inner(member, `all.${i}`));
   if ('any' in c) return c.any.flatMap((member, i) => inner(member, `any.${i}`));
   if ('not' in c) return inner(c.not, 'not');
   const { definition, operand } = definitionOf(c);
-  return (check(definition, operand) ?? []).map((message) => ({ path, message }));
+  return (check(definition, operand) ?? []).map((why) => problemAt(path, why));
 }
 
 /** Every single condition at any depth, in order. */

@@ -5,7 +5,8 @@
 
 import { z } from 'zod';
 import { isDate } from './local-time.ts';
-import type { RuleSetProblem } from './schema-problems.ts';
+import { type Reason, reason } from './reasons.ts';
+import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 
 const ENTRIES_MAX = 2000; // Enough for a century of holidays.
 
@@ -20,22 +21,20 @@ const RANGE = /^(\S+) to (\S+)$/;
 /** Uses the leap year 2000, so that 29 February is valid. */
 const isYearly = (text: string): boolean => /^\d\d-\d\d$/.test(text) && isDate(`2000-${text}`);
 
-function dayProblem(written: string): string | null {
+function dayProblem(written: string): Reason | null {
   const [, first, last] = RANGE.exec(written) ?? [];
   if (first === undefined || last === undefined)
-    return isDate(written) || isYearly(written) ? null : `'${written}' is not a valid date: ${SYNTAX_HINT}`;
+    return isDate(written) || isYearly(written) ? null : reason('problem.date', { date: written });
   const invalid = [first, last].find((day) => !isDate(day));
-  if (invalid !== undefined) return `'${invalid}' is not a valid date: ${SYNTAX_HINT}`;
-  return first <= last ? null : `'${written}' ends before it begins`;
+  if (invalid !== undefined) return reason('problem.date', { date: invalid });
+  return first <= last ? null : reason('problem.dateRange', { range: written });
 }
-
-const SYNTAX_HINT = 'use 2026-12-25, 12-25 for every year, or 2026-12-24 to 2027-01-06';
 
 export const namedDayProblems = (days: NamedDays): RuleSetProblem[] =>
   Object.entries(days).flatMap(([name, written]) =>
     written.flatMap((day, i) => {
-      const message = dayProblem(day);
-      return message === null ? [] : [{ path: `days.${name}.${i}`, message }];
+      const why = dayProblem(day);
+      return why === null ? [] : [problemAt(`days.${name}.${i}`, why)];
     }),
   );
 

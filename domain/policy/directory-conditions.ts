@@ -7,6 +7,7 @@ import { attributeName } from '#domain/users/attribute-names.ts';
 import { type ConditionDefinition, text } from './condition-kind.ts';
 import { type MailFacts, type PersonFacts, type RecipientFacts, UNLISTED } from './facts.ts';
 import { compileOperand, type NamedLists, operandProblems } from './named-lists.ts';
+import { reason } from './reasons.ts';
 
 const PARTIES = ['sender', 'recipient'] as const;
 export type Party = (typeof PARTIES)[number];
@@ -63,9 +64,9 @@ const attribute: ConditionDefinition<AttributeOperand> = {
   doubts: ({ name, matches }, { lists }, people) => {
     if (people === null) return [];
     const values = valuesOf(people.attributes, name);
-    if (values.length === 0) return [`no user has the attribute '${name}'`];
-    return unmatchedPatterns(matches, values, lists).map(
-      (pattern) => `no user's ${attributeName(name)} matches '${pattern}'`,
+    if (values.length === 0) return [reason('problem.noAttribute', { name })];
+    return unmatchedPatterns(matches, values, lists).map((pattern) =>
+      reason('problem.noValue', { name: attributeName(name), pattern }),
     );
   },
   field: { type: 'attribute' },
@@ -87,9 +88,7 @@ const group: ConditionDefinition<GroupOperand> = {
   doubts: ({ is }, { lists }, people) =>
     people === null
       ? []
-      : unmatchedPatterns(is, people.groups, lists).map(
-          (pattern) => `no user is in a group that matches '${pattern}'`,
-        ),
+      : unmatchedPatterns(is, people.groups, lists).map((pattern) => reason('problem.noGroup', { pattern })),
   field: { type: 'group' },
   begin: { of: 'sender', is: '*' },
 };

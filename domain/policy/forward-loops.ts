@@ -6,9 +6,10 @@ import { DIRECTIONS } from './coverage.ts';
 import type { Direction } from './facts.ts';
 import type { NamedLists } from './named-lists.ts';
 import { partialMatch } from './partial-match.ts';
+import { reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
 import { rulesByRecipient } from './rules-by-recipient.ts';
-import type { RuleSetProblem } from './schema-problems.ts';
+import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 
 export function forwardLoops(rules: readonly Rule[], lists: NamedLists): RuleSetProblem[] {
   const forwarding = rules.filter(isForward);
@@ -23,7 +24,7 @@ export function forwardLoops(rules: readonly Rule[], lists: NamedLists): RuleSet
       if (!last || last.to !== start) continue;
       const path = `rules.${last.rule}.passes.0.deliverTo`;
       const route = [start, ...hops.map(({ to }) => to)].join(' → ');
-      problems.set(path, { path, message: `these rules form a delivery loop: ${route}` });
+      problems.set(path, problemAt(path, reason('problem.loop', { route })));
     }
   return [...problems.values()].slice(0, 1); // The other rules in the loop would report the same problem.
 }

@@ -9,7 +9,7 @@ import type { MailFacts } from './facts.ts';
 import { isKeyCommand } from './key-commands.ts';
 import { type Reason, reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
-import type { RuleSetProblem } from './schema-problems.ts';
+import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 
 /** The maximum number of rules named in the warning that meeting requests bypass mandatory encryption. */
 const NAMED_MAX = 3;
@@ -26,9 +26,9 @@ export function unencryptedMeetingWarnings(
   );
   if (encryptingRules.length === 0) return [];
   const named = encryptingRules.slice(0, NAMED_MAX).map(({ name }) => `'${name}'`);
-  const more = encryptingRules.length > NAMED_MAX ? ` and ${encryptingRules.length - NAMED_MAX} more` : '';
-  const message = `meeting requests are sent unencrypted, even under ${named.join(', ')}${more}`;
-  return [{ path: 'meetingRequests', message }];
+  const more = encryptingRules.length - NAMED_MAX;
+  const why = reason(more > 0 ? 'problem.meetingsMore' : 'problem.meetings', { rules: named, more });
+  return [problemAt('meetingRequests', why)];
 }
 
 export const MEETING_FORMS = ['encrypted', 'signed', 'untouched'] as const;

@@ -9,6 +9,7 @@ import { type ConditionDefinition, choice, text, yesNo } from './condition-kind.
 import { KEY_COMMAND_NAMES } from './key-commands.ts';
 import { AUTH_RESULTS, type AuthResult, type CheckResults } from './mail-authentication.ts';
 import { compileOperand, operandProblems, quoteWarnings, splitPatterns } from './named-lists.ts';
+import { reason } from './reasons.ts';
 import { time } from './time-condition.ts';
 
 /**
@@ -92,7 +93,7 @@ const command: ConditionDefinition<string> = {
   test: (operand) => (mail) => mail.commands.has(operand),
   sees: ({ commands }) => [...commands].join(', '),
   problems: (operand, { commands }) =>
-    Object.hasOwn(commands, operand) ? [] : [`unknown command '${operand}'`],
+    Object.hasOwn(commands, operand) ? [] : [reason('problem.unknownCommand', { name: operand })],
   field: { type: 'command', own: KEY_COMMAND_NAMES },
   begin: '',
 };

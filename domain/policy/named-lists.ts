@@ -6,9 +6,13 @@
  */
 
 import { z } from 'zod';
-import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
+import {
+  addressPatternProblems,
+  addressPatternProblemsAs,
+} from '#domain/formats/patterns/address-pattern.ts';
 import { compileParts, compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isRegExp, regExpProblem, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
+import { type Reason, reason } from './reasons.ts';
 import type { RuleSetProblem } from './schema-problems.ts';
 
 const ENTRIES_MAX = 50_000; // About as many short addresses as fit into a rule set.
@@ -123,11 +127,11 @@ export function operandProblems(
   written: string | readonly string[],
   comparison: Comparison,
   lists: NamedLists,
-): string[] {
+): Reason[] {
   const { names, own } = splitPatterns(written, comparison, lists);
   const unknown = names.filter((name) => !Object.hasOwn(lists.written, name));
   return [
-    ...unknown.map((name) => `unknown list '${name}'`),
+    ...unknown.map((name) => reason('problem.unknownList', { name })),
     ...(comparison === 'part' ? [] : regExpProblems(own)),
   ];
 }
@@ -135,9 +139,10 @@ export function operandProblems(
 const WARNINGS_MAX = 5; // Per list, because every condition that uses the list repeats them.
 
 /** Warns about patterns that no address can match, in the condition and in the lists it refers to. */
-export function addressWarnings(written: string | readonly string[], lists: NamedLists): string[] {
+export function addressWarnings(written: string | readonly string[], lists: NamedLists): Reason[] {
   const { names, own } = splitPatterns(written, 'address', lists);
-  const ownWarnings = own.length > 0 || names.length === 0 ? addressPatternProblems(own) : [];
+  const phrase = (pattern: string): Reason => reason('problem.noAddress', { pattern });
+  const ownWarnings = own.length > 0 || names.length === 0 ? addressPatternProblemsAs(own, phrase) : [];
   return [...ownWarnings, ...names.flatMap(lists.addressWarnings)];
 }
 

@@ -6,8 +6,9 @@
 import type { Pass } from './actions.ts';
 import { type Condition, commandsIn } from './condition.ts';
 import { partialMatch } from './partial-match.ts';
+import { reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
-import type { RuleSetProblem } from './schema-problems.ts';
+import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 
 const NONE: ReadonlySet<string> = new Set();
 /** Commands are honoured only in mail from inside. */
@@ -31,8 +32,8 @@ export function protectionDowngrades(rules: readonly Rule[]): RuleSetProblem[] {
         const other = nextRule(rules, index, protects ? withCommand : without, !protects, rule);
         if (!other) continue;
         const [weak, strong] = protects ? [other, rule] : [rule, other];
-        const message = `the command '${command}' would remove protection and is ignored in that case: '${strong.name}' applies instead of '${weak.name}'`;
-        problems.set(`${index} ${command}`, { path: `rules.${index}.when`, message });
+        const why = reason('problem.downgrade', { command, strong: strong.name, weak: weak.name });
+        problems.set(`${index} ${command}`, problemAt(`rules.${index}.when`, why));
       }
     }
   return [...problems.values()];

@@ -14,6 +14,7 @@ import { forwardLoops } from './forward-loops.ts';
 import { commandWarnings } from './key-commands.ts';
 import { MEETING_FORMS, unencryptedMeetingWarnings } from './meeting-requests.ts';
 import { protectionDowngrades } from './protection-downgrades.ts';
+import { type Reason, reason } from './reasons.ts';
 import { isEnabled, type Rule, ruleSchema } from './rule.ts';
 import {
   type Definitions,
@@ -21,7 +22,7 @@ import {
   definitionSchemas,
   definitionsOf,
 } from './rule-set-definitions.ts';
-import { type RuleSetProblem, schemaProblems } from './schema-problems.ts';
+import { problemAt, type RuleSetProblem, schemaProblems } from './schema-problems.ts';
 import { shadowedRules } from './shadowed-rules.ts';
 
 const RULE_SET_BYTES_MAX = 900_000; // An event is limited to 1 MiB.
@@ -89,9 +90,9 @@ export function parseRuleSet(
   if (problems.length > 0) return { problems };
   const warnings = checkEnabled(parsed.data.rules, (rules) => [
     ...rules.flatMap(({ when }, i) =>
-      conditionWarnings(when, definitions, people).map(({ path, message }) => ({
-        path: `rules.${i}.when${path}`,
-        message,
+      conditionWarnings(when, definitions, people).map((problem) => ({
+        ...problem,
+        path: `rules.${i}.when${problem.path}`,
       })),
     ),
     ...shadowedRules(rules),
@@ -107,9 +108,9 @@ function checkEnabled(
   check: (enabled: readonly Rule[]) => RuleSetProblem[],
 ): RuleSetProblem[] {
   const positions = all.flatMap((rule, index) => (isEnabled(rule) ? [index] : []));
-  return check(all.filter(isEnabled)).map(({ path, message }) => ({
-    path: path.replace(/(?<=^rules\.)\d+/, (index) => String(positions[Number(index)])),
-    message,
+  return check(all.filter(isEnabled)).map((problem) => ({
+    ...problem,
+    path: problem.path.replace(/(?<=^rules\.)\d+/, (index) => String(positions[Number(index)])),
   }));
 }
 
@@ -141,10 +142,11 @@ function ruleProblems(
   isDuplicateName: boolean,
 ): RuleSetProblem[] {
   const problems: RuleSetProblem[] = [];
-  const report = (path: string, message: string): void =>
-    void problems.push({ path: `rules.${index}.${path}`, message });
-  if (isDuplicateName) report('name', `the name '${rule.name}' is used twice`);
-  for (const { path, message } of conditionProblems(rule.when, definitions)) report(`when${path}`, message);
+  const report = (path: string, why: Reason): void =>
+    void problems.push(problemAt(`rules.${index}.${path}`, why));
+  if (isDuplicateName) report('name', reason('problem.nameTwice', { name: rule.name }));
+  for (const { path, message, messageCode } of conditionProblems(rule.when, definitions))
+    report(`when${path}`, messageCode ?? message);
   rule.passes.forEach((pass, p) => {
     for (const message of passProblems(pass)) report(`passes.${p}.actions`, message);
   });

@@ -1,12 +1,24 @@
 /** Turns rule set schema errors into messages that describe the mistake rather than the schema. */
 import type { z } from 'zod';
+import type { Message } from '#domain/kernel/text/message.ts';
 import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
+import { formatReason, type Reason, reason } from './reasons.ts';
 
 export interface RuleSetProblem {
   /** Path within the rule set, such as `rules.2.passes.0.actions.1`. */
   readonly path: string;
   readonly message: string;
+  /** Absent if the message has no translation. */
+  readonly messageCode?: Message;
 }
+
+export const problemAt = (path: string, why: Reason): RuleSetProblem => ({
+  path,
+  message: formatReason(why),
+  ...(typeof why !== 'string' && { messageCode: why }),
+});
+
+export const EMAIL_EXPECTED = formatReason(reason('problem.emailExpected'));
 
 type Issue = z.core.$ZodIssue;
 
@@ -18,10 +30,14 @@ export function schemaProblems(
 ): RuleSetProblem[] {
   const path = [...parentPath, ...issue.path];
   const value = valueAt(input, path);
-  const problem = (message: string): RuleSetProblem[] => [{ path: path.join('.'), message }];
+  const problem = (why: Reason): RuleSetProblem[] => [problemAt(path.join('.'), why)];
   const last = path.at(-1);
   if (last === 'otherwise' && (value === undefined || value === null))
     return problem('specify what happens when no method is possible: back-to-sender, hold or clear');
+  if (issue.code === 'too_small' && issue.minimum === 1 && issue.origin !== 'number')
+    return problem(reason('problem.empty'));
+  if (issue.code === 'invalid_format' && issue.message === EMAIL_EXPECTED)
+    return problem(reason('problem.emailExpected'));
   if (issue.code !== 'invalid_union') return problem(valueProblem(issue, value));
   if (last === 'do') return problem(`unknown action '${String(value)}'`);
   if (last === 'sender' || last === 'recipient')

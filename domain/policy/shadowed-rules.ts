@@ -6,8 +6,9 @@
 import type { Condition } from './condition.ts';
 import { DIRECTIONS } from './coverage.ts';
 import { partialMatch } from './partial-match.ts';
+import { reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
-import type { RuleSetProblem } from './schema-problems.ts';
+import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 
 export function shadowedRules(rules: readonly Rule[]): RuleSetProblem[] {
   /** For each direction, the first rule that matches all of its mail. */
@@ -29,12 +30,7 @@ export function shadowedRules(rules: readonly Rule[]): RuleSetProblem[] {
           catchAll.set(direction, rule);
     }
     if (!found) return [];
-    return [
-      {
-        path: `rules.${index}.when`,
-        message: `this rule is never reached: the earlier rule '${found.name}' always matches first`,
-      },
-    ];
+    return [problemAt(`rules.${index}.when`, reason('problem.shadowed', { rule: found.name }))];
   });
 }
 

@@ -1,26 +1,19 @@
 /** Turns an error into a translated message. */
 import type { TFunction } from 'i18next';
-import { type ApiError, isApiError } from './client.ts';
+import { reasonText } from '../locale/reasons.ts';
+import { isApiError } from './client.ts';
+import { invalidText } from './invalid-text.ts';
 
 /** An error raised by the UI itself. Its message is a translation key, and its cause fills the text's `detail`. */
 export class TextError extends Error {}
-
-type Invalid = NonNullable<NonNullable<ApiError['data']>['invalid']>[number];
-
-/** Why the gateway rejected a field's value. */
-export function invalidText({ message, constraint }: Invalid, t: TFunction): string {
-  if (constraint?.kind === 'name') return t(`error.name.${constraint.allows}`);
-  if ((constraint?.kind !== 'min' && constraint?.kind !== 'max') || constraint.of !== 'string')
-    return message;
-  return t(`error.characters.${constraint.kind}`, { count: constraint.limit });
-}
 
 export function errorText(error: unknown, t: TFunction): string {
   if (error instanceof TextError) return t(error.message, { detail: error.cause ?? '' });
   if (!isApiError(error)) return t('error.unknown');
   const { data } = error;
   if (!data) return t('error.network');
-  if (data.refusal) return t(`refusal.${data.refusal}`, { detail: error.message });
+  if (data.refusal)
+    return t(`refusal.${data.refusal}`, { detail: reasonText(data.messageCode, error.message, t) });
   if (data.invalid) {
     const [limit] = data.invalid.flatMap(
       ({ message }) => /^the file is larger than (.+)$/.exec(message)?.[1] ?? [],

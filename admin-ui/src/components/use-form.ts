@@ -3,7 +3,7 @@ import { type UseFormReturnType, useForm as useMantineForm } from '@mantine/form
 import i18next from 'i18next';
 import type { ChangeEvent } from 'react';
 import { isApiError } from '../api/client.ts';
-import { invalidText } from '../api/error-text.ts';
+import { invalidText } from '../api/invalid-text.ts';
 
 /** The name of a value, or `parent.child` for one that is nested. */
 type Path<Values> = Values extends unknown

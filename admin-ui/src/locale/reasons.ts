@@ -23,6 +23,12 @@ export function reasonText(value: Value | undefined, english: string, t: TFuncti
   return isKnown ? text : english;
 }
 
+/** An error or a warning about a rule set. */
+export const problemText = (
+  { message, messageCode }: { message: string; messageCode?: Value },
+  t: TFunction,
+): string => reasonText(messageCode, message, t);
+
 /** The outcome of a dry run, replay or draft comparison. */
 export function resultText(
   { result, resultCode }: { result: string; resultCode?: Value },

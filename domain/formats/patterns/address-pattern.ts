@@ -47,12 +47,19 @@ function canMatch(pattern: string): boolean {
 }
 
 /** Reports the invalid regular expressions in a list, and the patterns that no address can match. */
-export function addressPatternProblems(written: string | readonly string[]): string[] {
+export const addressPatternProblems = (written: string | readonly string[]): string[] =>
+  addressPatternProblemsAs(written, (pattern) => `'${pattern}' can never match: ${SYNTAX_HINT}`);
+
+/** `unmatchable` describes a pattern that no address can match. */
+export function addressPatternProblemsAs<Problem>(
+  written: string | readonly string[],
+  unmatchable: (pattern: string) => Problem,
+): (Problem | string)[] {
   const patterns = addressPatterns(written);
   if (patterns.length === 0) return ['an address or a domain is missing'];
-  return patterns.flatMap((pattern) => {
+  return patterns.flatMap((pattern): (Problem | string)[] => {
     if (isRegExp(pattern)) return [regExpProblem(pattern) ?? []].flat();
-    return canMatch(pattern) ? [] : [`'${pattern}' can never match: ${SYNTAX_HINT}`];
+    return canMatch(pattern) ? [] : [unmatchable(pattern)];
   });
 }
 

@@ -14,6 +14,7 @@ import { QueryResult } from '../../components/query-result.tsx';
 import { fromWallTime, timeZone } from '../../components/time-zone.ts';
 import { toast } from '../../components/toast.tsx';
 import { useForm } from '../../components/use-form.ts';
+import { problemText } from '../../locale/reasons.ts';
 import { ComparisonResult, losesProtection, useComparison } from './draft-comparison.tsx';
 import { DraftDiff } from './draft-diff.tsx';
 import { usePolicyScope } from './editor/policy-context.ts';
@@ -108,7 +109,8 @@ export function DraftErrors({ draft }: { draft: Draft }) {
             <List size="sm">
               {draft.problems.map((problem) => (
                 <List.Item key={`${problem.path} ${problem.message}`}>
-                  <strong>{draft.ruleOf(problem)?.name ?? t('rules.settings')}</strong>: {problem.message}
+                  <strong>{draft.ruleOf(problem)?.name ?? t('rules.settings')}</strong>:{' '}
+                  {problemText(problem, t)}
                 </List.Item>
               ))}
             </List>
@@ -257,10 +259,10 @@ export function RuleSetNotes({ ruleSet: { book, problems, gaps } }: { ruleSet: A
       {problems.length > 0 && (
         <Notice tone="bad" title={t('rules.neverHold')}>
           <List size="sm">
-            {problems.map(({ path, message }) => (
-              <List.Item key={`${path} ${message}`}>
-                <strong>{book.rules[Number(path.split('.')[1])]?.name ?? t('rules.settings')}</strong>:{' '}
-                {message}
+            {problems.map((problem) => (
+              <List.Item key={`${problem.path} ${problem.message}`}>
+                <strong>{book.rules[Number(problem.path.split('.')[1])]?.name ?? t('rules.settings')}</strong>
+                : {problemText(problem, t)}
               </List.Item>
             ))}
           </List>

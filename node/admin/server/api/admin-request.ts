@@ -10,6 +10,7 @@
  * `Actor` is recorded in a command's events: who, why, and the request ID that makes a repeated request idempotent.
  */
 
+import type { Message } from '#domain/kernel/text/message.ts';
 export interface Actor {
   /** `operator/<id>` or `cli`. */
   readonly actor: string;
@@ -43,10 +44,13 @@ export type RefusalCode =
 /** An expected refusal. `message` is shown to the operator and must never contain a secret. */
 export class AdminRefusal extends Error {
   readonly code: RefusalCode;
-  constructor(code: RefusalCode, message: string) {
+  /** The message as a code from `reasons.json`, if it has a translation. */
+  readonly messageCode: Message | undefined;
+  constructor(code: RefusalCode, message: string, messageCode?: Message) {
     super(message);
     this.name = 'AdminRefusal';
     this.code = code;
+    this.messageCode = messageCode;
   }
 }
 

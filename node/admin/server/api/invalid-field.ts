@@ -11,15 +11,30 @@ export type Constraint =
   | { kind: 'name'; allows: keyof typeof NAME_RULES }
   | { kind: 'union' };
 
+/** Messages of widely used fields. A client can translate them by their key, which it gets as `messageCode`. */
+export const FIELD_MESSAGES = {
+  email: 'must be an email address, such as anna@example.org',
+  domain: 'must be a domain name, such as example.org',
+  line: 'one line of text',
+  reason: 'enter a reason of at least 3 characters',
+} as const;
+
 export interface InvalidField {
   readonly field: string;
   readonly message: string;
+  readonly messageCode?: string;
   /** Null if only the message describes it. */
   readonly constraint: Constraint | null;
 }
 
 export function invalidField(issue: core.$ZodIssue): InvalidField {
-  return { field: issue.path.join('.'), message: issue.message, constraint: constraintOf(issue) };
+  const [messageCode] = Object.entries(FIELD_MESSAGES).find(([, text]) => text === issue.message) ?? [];
+  return {
+    field: issue.path.join('.'),
+    message: issue.message,
+    ...(messageCode && { messageCode }),
+    constraint: constraintOf(issue),
+  };
 }
 
 function constraintOf(issue: core.$ZodIssue): Constraint | null {

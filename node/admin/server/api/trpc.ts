@@ -15,7 +15,7 @@ import {
   type RefusalCode,
 } from './admin-request.ts';
 import type { AdminContext, AdminServices } from './context.ts';
-import { invalidField } from './invalid-field.ts';
+import { FIELD_MESSAGES, invalidField } from './invalid-field.ts';
 import type { ChangeDeclaration, ProcedureMeta, ReadDeclaration } from './procedure-meta.ts';
 
 const TRPC_CODES: Readonly<Record<RefusalCode, TRPCError['code']>> = {
@@ -46,12 +46,13 @@ const t = initTRPC
     isDev: false, // Never include a stack trace in a response.
     errorFormatter({ shape, error }) {
       const refusal = error.cause instanceof AdminRefusal ? error.cause.code : null;
+      const messageCode = error.cause instanceof AdminRefusal ? error.cause.messageCode : undefined;
       const invalid = error.cause instanceof z.ZodError ? error.cause.issues.map(invalidField) : null;
       const message = error.code === 'INTERNAL_SERVER_ERROR' ? 'internal error' : shape.message;
       return {
         ...shape,
         message: invalid ? 'invalid input' : message,
-        data: { ...shape.data, refusal, invalid },
+        data: { ...shape.data, refusal, invalid, ...(messageCode && { messageCode }) },
       };
     },
   });
@@ -106,14 +107,11 @@ export const line = (max: number) =>
     .string()
     .trim()
     .max(max)
-    .regex(/^[^\p{Cc}\u2028\u2029]*$/u, 'one line of text');
+    .regex(/^[^\p{Cc}\u2028\u2029]*$/u, FIELD_MESSAGES.line);
 
 const REASON_CHARS_MAX = 500; // A sentence for the auditor, not a report.
 const REASON_CHARS_MIN = 3;
-export const reason = line(REASON_CHARS_MAX).min(
-  REASON_CHARS_MIN,
-  `enter a reason of at least ${REASON_CHARS_MIN} characters`,
-);
+export const reason = line(REASON_CHARS_MAX).min(REASON_CHARS_MIN, FIELD_MESSAGES.reason);
 export const optionalReason = line(REASON_CHARS_MAX).default('');
 
 /** As listed by `sealgate organisations`. */

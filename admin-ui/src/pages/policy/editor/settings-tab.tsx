@@ -1,6 +1,9 @@
 /** The settings that apply to all rules. They belong to the rule set, and are published with it. */
 import { Stack } from '@mantine/core';
+import type { TFunction } from 'i18next';
+import { useTranslation } from 'react-i18next';
 import type { RuleSet, SourceProblem } from '../../../api/types.ts';
+import { problemText } from '../../../locale/reasons.ts';
 import { CommandsEditor } from './commands-editor.tsx';
 import { NamesEditor } from './names-editor.tsx';
 import {
@@ -11,10 +14,10 @@ import {
 } from './rule-set-options.tsx';
 import type { Draft } from './use-draft.ts';
 
-const problemsOf = (part: 'lists' | 'days', problems: readonly SourceProblem[]): string[] =>
-  problems.flatMap(({ path, message }) => {
-    const [first, ...fieldPath] = path.split('.');
-    return first === part ? [`${fieldPath.join(' ')}: ${message}`] : [];
+const problemsOf = (part: 'lists' | 'days', problems: readonly SourceProblem[], t: TFunction): string[] =>
+  problems.flatMap((problem) => {
+    const [first, ...fieldPath] = problem.path.split('.');
+    return first === part ? [`${fieldPath.join(' ')}: ${problemText(problem, t)}`] : [];
   });
 
 /** Omits the key if there are no names, so that older gateways can still read the rule set. */
@@ -25,6 +28,7 @@ function withNames(ruleSet: RuleSet, part: 'lists' | 'days', named: Record<strin
 
 /** Without `draft`, the settings are read-only. */
 export function SettingsTab({ ruleSet, draft }: { ruleSet: RuleSet; draft: Draft | null }) {
+  const { t } = useTranslation();
   const problems = draft?.problems ?? [];
   const onChange: Draft['change'] = (update) => draft?.change(update);
   const set =
@@ -43,13 +47,13 @@ export function SettingsTab({ ruleSet, draft }: { ruleSet: RuleSet; draft: Draft
         <NamesEditor
           texts="lists"
           named={ruleSet.lists ?? {}}
-          problems={problemsOf('lists', problems)}
+          problems={problemsOf('lists', problems, t)}
           onChange={(lists) => onChange((current) => withNames(current, 'lists', lists))}
         />
         <NamesEditor
           texts="namedDays"
           named={ruleSet.days ?? {}}
-          problems={problemsOf('days', problems)}
+          problems={problemsOf('days', problems, t)}
           onChange={(days) => onChange((current) => withNames(current, 'days', days))}
         />
         <RuleSetSwitch texts="autocrypt" value={ruleSet.autocrypt ?? true} onChange={set('autocrypt')} />

@@ -6,6 +6,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import type { SourceProblem } from '../../../api/types.ts';
 import { QueryResult } from '../../../components/query-result.tsx';
+import { problemText } from '../../../locale/reasons.ts';
 import type { Draft } from './use-draft.ts';
 
 /** `saved` is the source to show unless there are edits. Without `draft`, it is read-only. */
@@ -57,7 +58,7 @@ function SourceEditor({ source, problems, onChange }: SourceEditorProps) {
               <Anchor component="button" type="button" size="sm" onClick={() => goTo(problem.line)}>
                 {t('rules.lineNumber', { line: problem.line })}
               </Anchor>
-              : {problem.path !== '' && <code>{problem.path}</code>} {problem.message}
+              : {problem.path !== '' && <code>{problem.path}</code>} {problemText(problem, t)}
             </List.Item>
           ))}
         </List>

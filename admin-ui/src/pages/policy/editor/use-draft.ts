@@ -1,5 +1,6 @@
 /** The operator's working copy of a rule set: the unsaved edits, else the saved draft, else the published rules. */
 import { useState } from 'react';
+import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { VIEWED_AT } from '../../../api/past.ts';
 import { invalidate } from '../../../api/query-client.ts';
@@ -7,6 +8,7 @@ import type { PolicyState, Rule, RuleSet, SourceProblem } from '../../../api/typ
 import { useUnsavedEdits } from '../../../auth/unsaved-edits.ts';
 import { useCan, useSession } from '../../../auth/use-session.ts';
 import { useAction } from '../../../components/use-action.ts';
+import { problemText } from '../../../locale/reasons.ts';
 import { usePolicyScope } from './policy-context.ts';
 
 interface Edits {
@@ -24,6 +26,7 @@ export const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) ===
 export type Draft = ReturnType<typeof useDraft>;
 
 export function useDraft(state: PolicyState) {
+  const { t } = useTranslation();
   const scope = usePolicyScope();
   const session = useSession();
   const mayEdit = useCan()('policy.saveDraft') && VIEWED_AT === null;
@@ -91,7 +94,7 @@ export function useDraft(state: PolicyState) {
     problems,
     /** Empty if the rule has changed since the last check. */
     problemsOf: (rule: Rule): string[] =>
-      problems.filter((problem) => isSame(ruleOf(problem), rule)).map(({ message }) => message),
+      problems.filter((problem) => isSame(ruleOf(problem), rule)).map((problem) => problemText(problem, t)),
     ruleOf,
     change,
     changeSource: (source: string): void => setEdits((current) => ({ ...(current ?? unedited), source })),

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
+import { FIELD_MESSAGES } from '#node/admin/server/api/invalid-field.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorOf,
@@ -21,13 +22,13 @@ import { DOMAIN_ACTIONS, HELD_ACTIONS, QUEUED_ACTIONS, type QueuedAction } from 
 const BULK_IDS_MAX = 500; // Messages per request; each is recorded separately.
 const TEXT_CHARS_MAX = 300; // A sentence for the sender.
 
-const mailAddress = line(320).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, 'an address');
+const mailAddress = line(320).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, FIELD_MESSAGES.email);
 
 /** `example.org`, or `.example.org` to include subdomains. */
 const queueDomain = line(255).transform((text, context) => {
   const domain = canonicalDomain(text.trim().replace(/^[.@]+/, ''));
   if (domain !== null) return `${/^\s*\./.test(text) ? '.' : ''}${domain}`;
-  context.addIssue({ code: 'custom', message: 'a domain such as example.org' });
+  context.addIssue({ code: 'custom', message: FIELD_MESSAGES.domain });
   return z.NEVER;
 });
 
@@ -40,7 +41,7 @@ const digestSettings = z.strictObject({
 /** A reason is required for skipping a rule, and for what cannot be undone. */
 const isExplained = ({ act, reason: why }: { act: string; reason: string }): boolean =>
   ['release', 'retry', 'stop', 'resume'].includes(act) || reason.safeParse(why).success;
-const NEEDS_REASON = { path: ['reason'], message: 'enter a reason of at least 3 characters' };
+const NEEDS_REASON = { path: ['reason'], message: FIELD_MESSAGES.reason };
 
 const domainCommand = z
   .strictObject({

@@ -7,6 +7,7 @@ import { lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { firstValue, HEADER_BYTES_MAX, type Header, parseHeader } from '#domain/formats/mime/header.ts';
 import { joinOctets, type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
 import type { SessionFacts, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import type { Message } from '#domain/kernel/text/message.ts';
 import { addressesIn } from '#domain/mail/author-claim.ts';
 import type { ClassifiedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
@@ -45,20 +46,18 @@ const OUTLOOK = Buffer.from('d0cf11e0a1b11ae1', 'hex');
 
 const UTF8_BOM = Buffer.from('efbbbf', 'hex');
 
-/** Returns an error text if the file is not usable. */
-export function readMessageFile(input: Uint8Array): MessageFile | string {
+/** Returns the reason if the file is not usable. */
+export function readMessageFile(input: Uint8Array): MessageFile | Message {
   // An editor may have added a BOM.
   const file = UTF8_BOM.equals(input.subarray(0, UTF8_BOM.length)) ? input.subarray(UTF8_BOM.length) : input;
-  if (file.length === 0) return 'The file is empty.';
-  if (OUTLOOK.equals(file.subarray(0, OUTLOOK.length)))
-    return 'This is an Outlook file (.msg). Save the message as .eml.';
+  if (file.length === 0) return reason('testMessage.empty');
+  if (OUTLOOK.equals(file.subarray(0, OUTLOOK.length))) return reason('testMessage.outlook');
   const bytes = Buffer.concat([...lineEndsToCrlf([file])]);
   const end = new HeaderEnd().find(bytes);
   const head = end === -1 ? bytes : bytes.subarray(0, end);
-  if (readHeader(head).startsWith === 'text')
-    return 'This is not a message file (.eml): it does not begin with a message header.';
+  if (readHeader(head).startsWith === 'text') return reason('testMessage.noHeader');
   const header = parseHeader(head, 0);
-  if (header === null) return 'The gateway would reject this message because its header is too long.';
+  if (header === null) return reason('testMessage.longHeader');
   const recipients = [...new Set(addressesIn(header, ['to', 'cc', 'bcc']))];
   return { octets: octetsOf(bytes), sender: senderIn(header), recipients };
 }
@@ -78,7 +77,7 @@ export interface DryRunRequest {
 
 export type DryRunResult =
   /** The file is not a message, or its envelope is incomplete. */
-  | { readonly kind: 'refused'; readonly reason: string }
+  | { readonly kind: 'refused'; readonly reason: Message }
   /** Its structure exceeds the limits, so no rule is evaluated. */
   | { readonly kind: 'held'; readonly reason: string; readonly recipients: readonly string[] }
   | {
@@ -99,7 +98,7 @@ export async function dryRunMessage(
   callMain: CallMain,
 ): Promise<DryRunResult> {
   const input = 'bytes' in mail ? fileInput(mail) : composedInput(mail, hostname);
-  if (typeof input === 'string') return { kind: 'refused', reason: input };
+  if ('code' in input) return { kind: 'refused', reason: input };
   const parsed = parseMail(asSpooled(input, mail, hostname, mail.receivedAtMs ?? atMs));
   if (parsed.kind === 'failed')
     return { kind: 'held', reason: `${parsed.name}: ${parsed.detail}`, recipients: input.recipients };
@@ -163,13 +162,13 @@ const composedInput = (mail: DryRunMail, hostname: string): RawMessage => ({
   recipients: mail.recipients,
 });
 
-function fileInput({ bytes, sender, recipients }: DryRunFile): RawMessage | string {
+function fileInput({ bytes, sender, recipients }: DryRunFile): RawMessage | Message {
   const file = readMessageFile(bytes);
-  if (typeof file === 'string') return file;
+  if ('code' in file) return file;
   const to = recipients.length > 0 ? recipients : file.recipients;
-  if (to.length === 0) return 'The message has no recipients. Specify at least one to test with.';
+  if (to.length === 0) return reason('testMessage.noRecipients');
   const from = sender === '' ? file.sender : sender;
-  if (from === undefined) return 'The message has no usable From address. Specify the sender to test with.';
+  if (from === undefined) return reason('testMessage.noSender');
   return { octets: file.octets, sender: from, recipients: to };
 }
 

@@ -1,6 +1,7 @@
 /** Runs each dry run in its own short-lived thread, so that a message that crashes the parser cannot affect the admin server. */
 
 import { sourcesFor } from '#domain/pki/partners/key-search.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
@@ -41,7 +42,10 @@ export function dryRuns(
           'malformed',
           `Processing would fail, and the message would be retried and then quarantined: ${result.reason}`,
         );
-      if (result.report.kind === 'refused') throw new AdminRefusal('malformed', result.report.reason);
+      if (result.report.kind === 'refused') {
+        const why = result.report.reason;
+        throw new AdminRefusal('malformed', formatReason(why), why);
+      }
       return result.report;
     },
     stop: () => pool.stop(),

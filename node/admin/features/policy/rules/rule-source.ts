@@ -8,12 +8,11 @@ import { readYaml } from '#node/platform/config/read-yaml.ts';
 const PROBLEMS_MAX = 100; // Nobody fixes more at once.
 const LINE_CHARS = 110;
 
-export interface SourceProblem {
+export interface SourceProblem extends RuleSetProblem {
   /** 1-based. */
   readonly line: number;
   /** The path within the rule set; empty for a syntax error. */
   readonly path: string;
-  readonly message: string;
 }
 
 export type RuleSource = {

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { RECIPIENT_CHECKS } from '#domain/users/mail-domain.ts';
 import { NAME_CHARACTERS_MAX } from '#domain/users/person.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
+import { FIELD_MESSAGES } from '#node/admin/server/api/invalid-field.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
   actorOf,
@@ -19,11 +20,8 @@ import {
 import { USER_STATES } from './user-summaries.ts';
 
 const ADDRESS_CHARS_MAX = 320;
-const address = line(ADDRESS_CHARS_MAX).regex(
-  /^[^\s@<>"]+@[^\s@<>"]+$/,
-  'must be an email address, such as anna@example.org',
-);
-const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, 'must be a domain name, such as example.org');
+const address = line(ADDRESS_CHARS_MAX).regex(/^[^\s@<>"]+@[^\s@<>"]+$/, FIELD_MESSAGES.email);
+const domain = line(253).regex(/^[^\s@<>"/]+\.[^\s@<>"/]+$/, FIELD_MESSAGES.domain);
 
 export const usersRouter = router({
   list: read({ access: 'people', scope: 'organisation', past: true, discloses: 'nothing' })

@@ -179,7 +179,10 @@ describe('an error', () => {
     const { token } = await make(['all']);
     const { body, headers } = await call(token, 'people/enroll', { address: 'nobody', name: '' });
     assert.match(headers.get('content-type') ?? '', /^application\/problem\+json/);
-    assert.deepEqual([body.status, body.errors], [400, [{ pointer: '/address', detail: 'an address' }]]);
+    assert.deepEqual(
+      [body.status, body.errors],
+      [400, [{ pointer: '/address', detail: 'must be an email address, such as anna@example.org' }]],
+    );
     assert.match(body.remedy, /openapi\.json/);
     assert.equal(await endOf(token, 'people/addDomain', { domain: 'example.org' }), '409 already-known');
     assert.equal(await endOf(token, 'people/domains', { search: 'x' }), '400 invalid-input');

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
 import { dryRunMessage, readMessageFile } from '#node/admin/features/policy/rules/dry-run-message.ts';
 
 const read = (text: string) => {
   const file = readMessageFile(Buffer.from(text));
-  assert.ok(typeof file !== 'string', String(file));
+  assert.ok(!('code' in file), JSON.stringify(file));
   return { ...file, text: Buffer.from(file.octets.slice(0, file.octets.sizeBytes)).toString() };
 };
 
@@ -46,7 +47,7 @@ describe('a message file', () => {
         atMs: 0,
       };
       const result = await dryRunMessage(request, () => assert.fail('no rule may be evaluated'));
-      assert.match(result.kind === 'refused' ? result.reason : '', /Specify the sender/);
+      assert.match(result.kind === 'refused' ? formatReason(result.reason) : '', /Specify the sender/);
     }
   });
 
@@ -72,8 +73,8 @@ describe('a message file', () => {
   ] as const) {
     it(`is rejected with the reason if it is ${name}`, () => {
       const refused = readMessageFile(Buffer.from(file));
-      assert.ok(typeof refused === 'string');
-      assert.match(refused, text);
+      assert.ok('code' in refused);
+      assert.match(formatReason(refused), text);
     });
   }
 });
