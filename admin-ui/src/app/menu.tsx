@@ -4,6 +4,7 @@ import { Link, Navigate } from '@tanstack/react-router';
 import { type ReactNode, useId } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../api/client.ts';
+import { VIEWED_AT } from '../api/past.ts';
 import { COUNTERS_KEY } from '../api/query-client.ts';
 import { useCan } from '../auth/use-session.ts';
 import type { MenuItem, Page } from './navigation.ts';
@@ -102,8 +103,10 @@ export function PageTabs() {
 
 /** Redirects to the first page below a path that the operator is offered. */
 export function FirstPage({ below }: { below: string }) {
-  const first = useMenu()
+  const pages = useMenu()
     .flatMap(({ pages }) => pages)
-    .find(({ to }) => to.startsWith(below));
-  return <Navigate {...linkTo(first ?? { to: '/' })} replace />;
+    .filter(({ to }) => to.startsWith(below));
+  // Reports have no figures in a past state, so start with the rules.
+  const policy = VIEWED_AT === null ? undefined : pages.find(({ name }) => name === 'policy');
+  return <Navigate {...linkTo(policy ?? pages[0] ?? { to: '/' })} replace />;
 }

@@ -13,6 +13,7 @@ import { applyView, type Column, fetchAllPages, type ListView, textOf } from './
 import { QueryResult } from './query-result.tsx';
 import { Table, type TableProps } from './table.tsx';
 import { Caption, Hint } from './text.tsx';
+import { useRestoredState } from './use-restored-state.ts';
 
 const PAGE_ROWS = 50;
 const SHORT_LIST_ROWS_MAX = 7; // As many as fit on a phone screen.
@@ -45,8 +46,8 @@ interface DataTableProps<Row> extends TableProps<Row>, FrameProps {
 /** A table whose rows are all in the browser. A short one has no search or filter fields. */
 export function DataTable<Row>(props: DataTableProps<Row>) {
   const { name, rows, title, aside, toolbar, empty, bare, ordered, truncationNote } = props;
-  const [view, setView] = useState(DEFAULT_VIEW);
-  const [requestedPage, setPage] = useState(0);
+  const [view, setView] = useRestoredState(`${name} view`, DEFAULT_VIEW);
+  const [requestedPage, setPage] = useRestoredState(`${name} page`, 0);
   const columns = props.columns.map((column, index) => ({ ...column, order: String(index) }));
   const isFiltered = view.search !== '' || Object.keys(view.filters).length > 0;
   const hasFields = isFiltered || rows.length > SHORT_LIST_ROWS_MAX;
@@ -189,13 +190,13 @@ interface PagedTableProps<Row> extends Omit<TableProps<Row>, 'rows'>, FrameProps
 
 /** A long table that the server searches, sorts and paginates. Columns with an `order` can be sorted. */
 export function PagedTable<Row>(props: PagedTableProps<Row>) {
-  const [searchInput, setSearchInput] = useState(props.initialSearch ?? '');
+  const [searchInput, setSearchInput] = useRestoredState(`${props.name} search`, props.initialSearch ?? '');
   const [search] = useDebouncedValue(searchInput, DEBOUNCE_MS);
-  const [order, setOrder] = useState('');
+  const [order, setOrder] = useRestoredState(`${props.name} order`, '');
   const criteria = { search, ...(order !== '' && { order }) };
   const criteriaKey = JSON.stringify([props.queryKey, criteria]);
   const [hasUnsettled, setHasUnsettled] = useState(false);
-  const [paging, setPaging] = useState({ criteriaKey, page: 0 });
+  const [paging, setPaging] = useRestoredState(`${props.name} paging`, { criteriaKey, page: 0 });
   const page = paging.criteriaKey === criteriaKey ? paging.page : 0;
   const setPage = (next: number): void => setPaging({ criteriaKey, page: next });
   const query = useQuery({

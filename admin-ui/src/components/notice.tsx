@@ -16,10 +16,23 @@ const ICONS = {
   none: IconInfoCircle,
 };
 
-export function Notice({ tone, title, children }: { tone: Tone; title?: string; children?: ReactNode }) {
+interface NoticeProps {
+  readonly tone: Tone;
+  readonly title?: string;
+  /** Runs the title into the text, for a list of notices. */
+  readonly compact?: boolean;
+  readonly children?: ReactNode;
+}
+
+export function Notice({ tone, title, compact, children }: NoticeProps) {
   const Icon = ICONS[tone];
   return (
-    <div className="sg-notice" data-tone={tone} role={tone === 'bad' ? 'alert' : 'status'}>
+    <div
+      className="sg-notice"
+      data-tone={tone}
+      data-compact={compact}
+      role={tone === 'bad' ? 'alert' : 'status'}
+    >
       <Icon size={20} aria-hidden />
       <div>
         {title !== undefined && <Text fw={600}>{title}</Text>}

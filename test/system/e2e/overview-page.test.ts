@@ -70,7 +70,7 @@ it('shows the checklist until every item is done or dismissed, and restores an i
   await page.goto(`${stage.web.url}/system/setup?step=test`);
   await page.getByRole('link', { name: 'Continue to the go-live checklist' }).click();
   const checklist = page.getByRole('region', { name: 'Go-live checklist' });
-  await checklist.getByText('No valid TLS certificate for: portal, admin UI.').waitFor();
+  await checklist.getByText('Install a valid TLS certificate for the portal and the admin UI.').waitFor();
   assert.equal(
     await checklist.getByRole('link', { name: 'Sign with DKIM' }).getAttribute('href'),
     '/mail-flow/dkim',

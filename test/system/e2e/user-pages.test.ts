@@ -37,6 +37,23 @@ it('opens a user from the table, with keys, passwords, groups, messages and hist
   assert.equal(stage.web.state.commands.at(-1)?.name, 'createKeys');
 });
 
+it('restores the search of a table on Back, but not when the page is opened anew', async () => {
+  const { page } = stage;
+  const search = page.getByRole('textbox', { name: 'Search' });
+  await open('/people');
+  await search.fill('anna');
+  await press('anna@example.org');
+  await section('Delegates').waitFor();
+  await page.goBack();
+  await section('Delegates').waitFor({ state: 'detached' });
+  assert.equal(await search.inputValue(), 'anna');
+  await press('anna@example.org');
+  await section('Delegates').waitFor();
+  await page.getByRole('link', { name: 'Users', exact: true }).first().click();
+  await section('Delegates').waitFor({ state: 'detached' });
+  assert.equal(await search.inputValue(), '');
+});
+
 it('leads from any address to the right page, also if it is unknown or malformed', async () => {
   const { page } = stage;
   await open('/people/petra@partner.example');

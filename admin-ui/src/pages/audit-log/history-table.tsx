@@ -9,6 +9,7 @@ import { useSession } from '../../auth/use-session.ts';
 import { EmptyList } from '../../components/layout.tsx';
 import { DataTable } from '../../components/lists.tsx';
 import { QueryResult } from '../../components/query-result.tsx';
+import { Hint } from '../../components/text.tsx';
 import { DraftDiff } from '../policy/draft-diff.tsx';
 import { EventPanel, eventColumns } from './event-table.tsx';
 import { eventTitle } from './event-text.ts';
@@ -38,7 +39,15 @@ export function HistoryTable({ subject, title }: { subject: HistorySubject; titl
             rowKey={(row) => row.position}
             openKey={open?.position}
             onOpen={setOpen}
-            empty={<EmptyList icon={IconHistory} topic="past.history.none" />}
+            empty={
+              title === undefined ? (
+                <EmptyList icon={IconHistory} topic="past.history.none" />
+              ) : (
+                <Hint px="md" pb="md">
+                  {t('person.noHistory')}
+                </Hint>
+              )
+            }
           />
         )}
       </QueryResult>

@@ -18,7 +18,7 @@ function LinkNotice({
   label: string;
 }) {
   return (
-    <Notice tone="calm">
+    <Notice tone="calm" compact>
       {text}{' '}
       <TextLink size="sm" c="inherit" underline="always" to={to}>
         {label}

@@ -1,5 +1,5 @@
 /** The buttons and the dialog for acting on quarantined and queued messages: in a row, for a selection or in a trace. */
-import { Button } from '@mantine/core';
+import { Button, Text } from '@mantine/core';
 import {
   IconArrowBackUp,
   IconPlayerPause,
@@ -16,12 +16,14 @@ import { invalidate } from '../../api/query-client.ts';
 import { RowButton } from '../../components/buttons.tsx';
 import { TextField } from '../../components/fields.tsx';
 import { ReasonDialog } from '../../components/form-dialog.tsx';
+import { formatNumber } from '../../components/format.tsx';
 import { RowMenu } from '../../components/row-menu.tsx';
 import { toast, toastError } from '../../components/toast.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { actOnWaiting, type MessageAction, type Waiting } from './waiting-messages.ts';
 
 const TEXT_CHARS_MAX = 300; // The server's limit.
+const NAMED_MESSAGES_MAX = 3;
 const AFFECTED_QUERIES = [['mail'], ['mails'], ['held'], ['queue']];
 
 const ICONS = {
@@ -78,6 +80,7 @@ export function useMessageActions() {
   });
   const dialog = asked && (
     <ReasonDialog
+      size="lg"
       title={t(`messageAction.${asked.action}.title`, { count: countOf(asked.waiting) })}
       explanation={t(`messageAction.${asked.action}.text`, { rule: rulesOf(asked.waiting).join(', ') })}
       action={t(`messageAction.${asked.action}.action`)}
@@ -86,6 +89,7 @@ export function useMessageActions() {
       onConfirm={(reason) => run(asked, asked.waiting, reason)}
       onClose={() => setAsked(null)}
     >
+      <AffectedMessages {...asked.waiting} />
       {asked.action === 'bounce' && (
         <TextField
           label={t('messageAction.bounce.label')}
@@ -101,6 +105,23 @@ export function useMessageActions() {
     running: start.isPending ? start.variables : null,
     start: (request: Request): void => void (start.isPending || start.mutate(request)),
   };
+}
+
+/** Names the messages, because the dialog covers their rows. */
+function AffectedMessages({ quarantined = [], queued = [] }: Waiting) {
+  const { t } = useTranslation();
+  const lines = [
+    ...quarantined,
+    ...queued.map(({ sender, waiting }) => ({ sender, recipients: waiting })),
+  ].flatMap(({ sender, recipients }) => (recipients ? `${sender || '<>'} → ${recipients.join(', ')}` : []));
+  if (lines.length === 0) return null;
+  const more = lines.length - NAMED_MESSAGES_MAX;
+  return (
+    <Text size="sm" className="sg-long" style={{ whiteSpace: 'pre-line' }}>
+      {lines.slice(0, NAMED_MESSAGES_MAX).join('\n')}
+      {more > 0 && `\n${t('messageAction.more', { number: formatNumber(more) })}`}
+    </Text>
+  );
 }
 
 const countOf = ({ quarantined = [], queued = [] }: Waiting): number => quarantined.length + queued.length;

@@ -10,8 +10,9 @@ import { toast } from '../../components/toast.tsx';
 export type MessageAction = 'release' | 'reprocess' | 'retry' | 'resume' | 'hold' | 'bounce' | 'delete';
 
 export interface Waiting {
-  readonly quarantined?: readonly Pick<QuarantineRow, 'holdId' | 'rule'>[];
-  readonly queued?: readonly Pick<QueuedRow, 'queueId'>[];
+  readonly quarantined?: readonly Pick<QuarantineRow, 'holdId' | 'rule' | 'sender' | 'recipients'>[];
+  /** A message trace knows only the ID. */
+  readonly queued?: readonly (Pick<QueuedRow, 'queueId'> & Partial<Pick<QueuedRow, 'sender' | 'waiting'>>)[];
   /** The number of selected messages to which the action does not apply. */
   readonly skipped?: number;
 }

@@ -7,6 +7,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { actionProps, SubtleButton } from '../../components/buttons.tsx';
+import { locale } from '../../components/format.tsx';
 import { Surface } from '../../components/layout.tsx';
 import { TextLink } from '../../components/links.tsx';
 import { ErrorNotice } from '../../components/notice.tsx';
@@ -100,9 +101,11 @@ function ChecklistItem({ row: { item, state, problem }, onChange }: { row: Row; 
         <Caption long>
           {problem && state === 'open'
             ? t(`checklist.problem.${problem.code}`, {
-                names: problem.names
-                  .map((name) => (problem.code === 'noHttps' ? t(`checklist.server.${name}`) : name))
-                  .join(', '),
+                names: new Intl.ListFormat(locale()).format(
+                  problem.names.map((name) =>
+                    problem.code === 'noHttps' ? t(`checklist.server.${name}`) : name,
+                  ),
+                ),
               })
             : t(`checklist.state.${state}`)}
         </Caption>

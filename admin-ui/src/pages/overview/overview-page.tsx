@@ -53,7 +53,7 @@ export function OverviewPage() {
         {(overview) => (
           <Stack gap="md">
             {!query.error && <Health overview={overview} />}
-            <AlertList alarms={overview.alarms} />
+            <AlertList alarms={overview.alarms} folded />
             <PendingNotice />
             {can('publicRoots.configure') && <PublicRootsNotice offerOnly />}
             {session.mailbox && can('setup.carryOut') && <SetupOffer />}

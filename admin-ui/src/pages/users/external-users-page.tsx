@@ -2,7 +2,6 @@
 
 import { IconAddressBook } from '@tabler/icons-react';
 import { getRouteApi, useNavigate } from '@tanstack/react-router';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import type { ExternalUserRow } from '../../api/types.ts';
@@ -11,6 +10,7 @@ import { DomainLink } from '../../components/address-link.tsx';
 import { EmptyList, PageHeader } from '../../components/layout.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { PagedTable, TableFilter } from '../../components/lists.tsx';
+import { useRestoredState } from '../../components/use-restored-state.ts';
 import { AccountState } from '../webmail/accounts-tab.tsx';
 import { LookUpButton } from './look-up-button.tsx';
 
@@ -30,7 +30,7 @@ export function ExternalUsersPage() {
   const can = useCan();
   const navigate = useNavigate();
   const { search } = route.useSearch();
-  const [filter, setFilter] = useState('');
+  const [filter, setFilter] = useRestoredState('filter', '');
   const sources = SOURCES.filter(({ needs }) => can(needs)).map(({ name }) => name);
   const having = sources.find((name) => name === filter) ?? null;
   const columnOf = (name: (typeof sources)[number]): Column<ExternalUserRow> => ({

@@ -15,6 +15,7 @@ import { EmptyList, PageHeader } from '../../components/layout.tsx';
 import type { Column } from '../../components/list-view.ts';
 import { PagedTable, TableFilter } from '../../components/lists.tsx';
 import { RowMenu } from '../../components/row-menu.tsx';
+import { useRestoredState } from '../../components/use-restored-state.ts';
 import { SeatsSummary } from './seats-summary.tsx';
 import { EnrollListDialog, UserDialog, type UserTask, useUserActions } from './user-dialogs.tsx';
 import { USER_STATES, UserState } from './user-state.tsx';
@@ -53,7 +54,7 @@ export function UsersPage() {
   const can = useCan();
   const navigate = useNavigate();
   const { search } = route.useSearch();
-  const [filter, setFilter] = useState('');
+  const [filter, setFilter] = useRestoredState('filter', '');
   const [task, setTask] = useState<UserTask | null>(null);
   const [isImporting, setImporting] = useState(false);
   const state = USER_STATES.find((one) => one === filter) ?? null;

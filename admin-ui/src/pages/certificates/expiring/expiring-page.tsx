@@ -17,6 +17,7 @@ import type { Column } from '../../../components/list-view.ts';
 import { PagedTable } from '../../../components/lists.tsx';
 import { ErrorNotice } from '../../../components/notice.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { useRestoredState } from '../../../components/use-restored-state.ts';
 import { shortName } from '../certificate-text.ts';
 import { ImportDialog } from '../import-dialog.tsx';
 import { RemedyButton } from './remedy-button.tsx';
@@ -28,8 +29,8 @@ export function ExpiringPage() {
   const { t } = useTranslation();
   const can = useCan();
   const [importing, setImporting] = useState(false);
-  const [days, setDays] = useState('90');
-  const [whose, setWhose] = useState<(typeof OWNERS)[number]>('all');
+  const [days, setDays] = useRestoredState('days', '30');
+  const [whose, setWhose] = useRestoredState<(typeof OWNERS)[number]>('owner', 'all');
   const [showsAutomatic, setShowsAutomatic] = useState(false);
   const tableOf = (renewal: 'manual' | 'automatic') => ({
     name: t(`ending.${renewal}`),

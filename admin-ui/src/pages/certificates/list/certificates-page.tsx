@@ -5,7 +5,6 @@ import { useDisclosure } from '@mantine/hooks';
 import { IconCertificate, IconDownload, IconUpload } from '@tabler/icons-react';
 import { getRouteApi } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
-import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { viewedNowMs } from '../../../api/past.ts';
@@ -20,6 +19,7 @@ import type { Column } from '../../../components/list-view.ts';
 import { PagedTable, TableFilter } from '../../../components/lists.tsx';
 import { toastError } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import { useRestoredState } from '../../../components/use-restored-state.ts';
 import { shortName } from '../certificate-text.ts';
 import { ImportDialog } from '../import-dialog.tsx';
 import { PendingNotice } from '../trust-notices.tsx';
@@ -36,7 +36,7 @@ export function CertificatesPage() {
   const search = route.useSearch();
   const navigate = route.useNavigate();
   const [importing, { open, close }] = useDisclosure(false);
-  const [chosenTechnology, setTechnology] = useState('');
+  const [chosenTechnology, setTechnology] = useRestoredState('technology', '');
   const kind = KINDS.find((one) => one === search.kind) ?? null;
   const technology = TECHNOLOGIES.find((one) => one === chosenTechnology) ?? null;
   const setInUrl = (name: 'search' | 'kind', value: string): void =>

@@ -55,21 +55,43 @@ export function AlertLink({ page }: Pick<Alert, 'page'>) {
   );
 }
 
-/** The active alerts, each with its remedy. `onPage`: the current page, which needs no link. */
-export function AlertList({ alarms, onPage }: { alarms: readonly Alert[]; onPage?: string }) {
+interface AlertListProps {
+  readonly alarms: readonly Alert[];
+  /** The current page, which needs no link. */
+  readonly onPage?: string;
+  /** Folds away the remedy of each warning, but not that of a critical alert. */
+  readonly folded?: boolean;
+}
+
+/** The active alerts, each with its remedy. */
+export function AlertList({ alarms, onPage, folded }: AlertListProps) {
   const { t } = useTranslation();
   if (alarms.length === 0) return null;
   return (
-    <Stack gap="xs">
+    <Stack gap={4}>
       {alarms.map((alert) => {
         const { what, todo } = alertText(alert, t);
+        const link = alert.page !== onPage && <AlertLink page={alert.page} />;
         return (
           <Notice
             key={`${alert.code} ${alert.facts.name ?? alert.facts.place ?? ''}`}
             tone={alert.severity === 'red' ? 'bad' : 'warn'}
             title={what}
+            compact
           >
-            {todo} {alert.page !== onPage && <AlertLink page={alert.page} />}
+            {folded && alert.severity !== 'red' ? (
+              <div className="sg-remedy">
+                {link}
+                <details>
+                  <summary>{t('alarms.remedy')}</summary>
+                  {todo}
+                </details>
+              </div>
+            ) : (
+              <>
+                {todo} {link}
+              </>
+            )}
           </Notice>
         );
       })}

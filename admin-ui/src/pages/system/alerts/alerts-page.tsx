@@ -1,10 +1,11 @@
-/** Alert channels, and this gateway's alert history. */
+/** The active alerts, the alert channels, and this gateway's alert history. */
 
 import { Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
+import { overviewQuery } from '../../../api/queries.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { AddButton } from '../../../components/buttons.tsx';
 import { badgeColumn } from '../../../components/columns.tsx';
@@ -14,7 +15,7 @@ import { DataTable } from '../../../components/lists.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
 import { SidePanel } from '../../../components/side-panel.tsx';
 import { BodyText, LongText, RowTitle, StatusBadge, type Tone } from '../../../components/text.tsx';
-import { AlertLink, alertText } from './alert-text.tsx';
+import { AlertLink, AlertList, alertText } from './alert-text.tsx';
 import { type Channel, ChannelDialog, ChannelTable } from './channel.tsx';
 import { LinkAddress } from './link-address.tsx';
 
@@ -37,6 +38,7 @@ export function AlertsPage() {
     <>
       <PageHeader title={t('alarms.title')} lead={t('alarms.lead')} actions={add} />
       <Stack gap="lg">
+        {can('status.overview') && <ActiveAlerts />}
         <Surface title={t('alarms.channels')} flush>
           <QueryResult query={query}>
             {(rows) => <ChannelTable channels={rows} onEdit={setEditing} onRemove={setRemoving} />}
@@ -64,6 +66,16 @@ export function AlertsPage() {
         invalidates={[['alarms', 'channels']]}
       />
     </>
+  );
+}
+
+/** The alerts that the menu counts. */
+function ActiveAlerts() {
+  const query = useQuery({ ...overviewQuery, refetchInterval: REFRESH_MS });
+  return (
+    <QueryResult query={query}>
+      {({ alarms }) => <AlertList alarms={alarms} onPage="/system/alarms" />}
+    </QueryResult>
   );
 }
 

@@ -31,8 +31,13 @@ export function DomainDelivery({ domain, isOurs }: { domain: string; isOurs: boo
     isOurs ? settings.domains.includes(domain) : settings.wayOut === 'tenant',
   );
   const check = useAction(() => api.tlsOut.check.query({ domain }));
+  const routes = can('settings.state') && (
+    <TextLink size="sm" to="/mail-flow/routes">
+      {t('nav.page.routes')}
+    </TextLink>
+  );
   return (
-    <Card title={t('domains.delivery')}>
+    <Card title={t('domains.delivery')} aside={routes}>
       <ErrorNotice error={cloud.error} />
       {server && (
         <Notice tone="calm">
