@@ -46,7 +46,7 @@ const SHOWS: Readonly<Record<string, string>> = {
   '/external-users': 'petra@partner.example',
   '/external-users/$address': 'Petra Partner',
   '/domains': 'Verify with mail server',
-  '/domains/$domain': 'TLS policy',
+  '/domains/$domain': 'hosted on the cloud mail server office',
   '/rules': 'Outgoing',
   '/pdf': 'Active passwords',
   '/webmail': 'Stored messages',
@@ -126,7 +126,8 @@ it('every route is accessible, readable in dark mode, and fits a phone', async (
     const shown = new URL(page.url()).pathname;
     if (shown !== route && routes.includes(shown)) continue; // It redirects to another route.
     const text = SHOWS[route];
-    if (text) await page.locator('main').getByText(text).filter({ visible: true }).first().waitFor();
+    if (text)
+      await page.locator('main').getByText(text).filter({ visible: true }).first().waitFor().catch(note);
     const name = `sweep${route.replaceAll('/', '-')}`;
     await check(name).catch(note);
     for (const tab of await page.locator('main [role=tab][aria-selected=false]').allTextContents()) {

@@ -204,7 +204,7 @@ it('updates the list, approves a root and trusts an imported CA in the browser',
   await look('roots-update');
   await page.getByLabel('Apply this list anyway').check(); // It lifts a distrust date.
   await confirm('Update the public roots', 'Apply');
-  const row = page.getByRole('region', { name: 'Newcomer' });
+  const row = page.getByRole('row', { name: 'Newcomer' });
   await row.getByText('Awaiting approval').waitFor();
   await look('trusted-cas');
   await row.getByRole('button', { name: 'Trust', exact: true }).click();
