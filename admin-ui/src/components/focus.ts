@@ -96,8 +96,9 @@ export function keepFocus(): void {
 
 /**
  * Use as the `ref` of a page's heading, so that screen readers announce it. A freshly loaded page starts at the skip
- * link instead.
+ * link instead, and a control beside the heading that switches the view keeps the focus.
  */
 export function focusHeading(heading: HTMLElement | null): void {
-  if (heading && records.length > 0) moveFocus(heading);
+  if (!heading || heading.parentElement?.contains(document.activeElement)) return;
+  if (records.length > 0) moveFocus(heading);
 }

@@ -63,13 +63,15 @@ interface PageHeaderProps {
   /** The description below the title: one line. */
   readonly lead?: ReactNode;
   readonly actions?: ReactNode;
+  /** For a page with several menu entries: each view's heading takes the focus like that of a new page. */
+  readonly view?: string;
 }
 
 /** What the frame adds to the header of the page inside it. */
 export const HeaderParts = createContext<{ readonly tabs?: ReactNode; readonly help?: ReactNode }>({});
 
 /** Its height does not depend on the description or the actions, so that nothing moves between a page's tabs. */
-export function PageHeader({ title, lead, actions }: PageHeaderProps) {
+export function PageHeader({ title, lead, actions, view }: PageHeaderProps) {
   const { tabs, help } = useContext(HeaderParts);
   useEffect(() => {
     document.title = `${title} · Sealgate`;
@@ -77,7 +79,7 @@ export function PageHeader({ title, lead, actions }: PageHeaderProps) {
   return (
     <div className="sg-header">
       <div className="sg-header-row">
-        <Title order={1} className="sg-long" ref={focusHeading}>
+        <Title key={view} order={1} className="sg-long" ref={focusHeading}>
           {title}
         </Title>
         {actions}

@@ -96,6 +96,13 @@ describe('the admin UI by keyboard alone', () => {
     assert.equal(new Set(titles.values()).size, titles.size, [...titles.values()].join());
   });
 
+  it('leaves the focus on the switch between the views of message tracking', async () => {
+    await open('Quarantine');
+    await keys.press(page.getByRole('radio', { name: /^Quarantine/ }), 'ArrowRight');
+    await heading('Queue').waitFor();
+    await keys.rest(page.getByRole('radio', { name: /^Queue/ }));
+  });
+
   it('keeps the focus in a dialog and restores it on Escape', async () => {
     await open('Operators');
     await keys.press(link('Roles'));

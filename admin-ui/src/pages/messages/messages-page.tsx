@@ -36,6 +36,7 @@ export function MessagesPage() {
         title={t(view === 'all' ? 'mails.title' : `nav.page.${view}`)}
         lead={t(`tracking.lead.${view}`)}
         actions={<ViewSwitch view={view} />}
+        view={view}
       />
       {view === 'quarantine' && <QuarantineView />}
       {view === 'queue' && <QueueView />}
