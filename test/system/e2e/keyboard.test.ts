@@ -98,7 +98,9 @@ describe('the admin UI by keyboard alone', () => {
 
   it('leaves the focus on the switch between the views of message tracking', async () => {
     await open('Quarantine');
-    await keys.press(page.getByRole('radio', { name: /^Quarantine/ }), 'ArrowRight');
+    await page.keyboard.press('Tab');
+    await keys.rest(page.getByRole('radio', { name: /^Quarantine/ }));
+    await page.keyboard.press('ArrowRight');
     await heading('Queue').waitFor();
     await keys.rest(page.getByRole('radio', { name: /^Queue/ }));
   });
