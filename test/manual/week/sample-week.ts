@@ -1,5 +1,6 @@
 /** Sends a week of mail through a real gateway, whose clock libfaketime moves forward from message to message. */
 import { execFileSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -185,6 +186,8 @@ async function setUp(gateway: Gateway, authority: OpensslAuthority, folder: stri
     'import',
     file('partners.pem', Buffer.concat(certificates)),
   );
+  const root = new X509Certificate(authority.root).fingerprint256.replaceAll(':', '').toLowerCase();
+  sealgate('Fingerprint checked by phone', 'certs', 'trust', `smime/${root}`);
   const gnupg = gnupgPartner(WITH_OPENPGP[0] ?? '');
   for (const address of WITH_OPENPGP.slice(1))
     gnupg.run(['--quick-generate-key', address, 'future-default', 'default', '2y']);
