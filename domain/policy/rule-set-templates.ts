@@ -35,7 +35,7 @@ const alwaysEncrypt = (name: string, when: Rule['when']): Rule => ({
 });
 
 const WHERE_POSSIBLE: readonly Rule[] = [
-  alwaysEncrypt('What senders mark with {secure}', { all: [OUTGOING, { command: 'secure' }] }),
+  alwaysEncrypt('Marked with {secure}', { all: [OUTGOING, { command: 'secure' }] }),
   {
     name: 'Outgoing, encrypted where possible',
     when: { all: [OUTGOING, { senderIsOurs: true }] },

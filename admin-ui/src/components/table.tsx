@@ -51,7 +51,7 @@ export function Table<Row>(props: TableProps<Row> & Sorting) {
     <div className="sg-table">
       <table aria-label={name} hidden={rows.length === 0}>
         <thead>
-          <tr>
+          <tr data-label={props.onOrder && t('list.order')}>
             {bulkActions && (
               <th className="sg-select">
                 <SelectBox

@@ -96,6 +96,8 @@ function ViewSwitch({ view }: { view: View }) {
     <div className="sg-scroll-x">
       <SegmentedControl
         size="xs"
+        style={{ flexWrap: 'wrap' }}
+        withItemsBorders={false}
         aria-label={t('tracking.view')}
         value={view}
         onChange={(chosen) =>

@@ -93,8 +93,8 @@ const authorityColumns = (t: TFunction): Column<AuthorityRow>[] => [
   ),
 ];
 
-function stateOf({ revoked, key, issues }: AuthorityRow): string {
+function stateOf({ revoked, key, issues, purpose }: AuthorityRow): string {
   if (revoked) return 'revoked';
   if (key === 'away') return 'away';
-  return issues.length > 1 ? 'all' : (issues[0] ?? 'rests');
+  return issues.length > 1 ? 'all' : (issues[0] ?? (purpose === 'root' ? 'root' : 'rests'));
 }
