@@ -70,7 +70,6 @@ export async function manualPictures(gateway: Gateway): Promise<void> {
       overview: '/',
       tracking: '/mails',
       rules: '/rules',
-      user: USER_PAGE,
     })) {
       await navigate(page, path);
       await save(page, name);
