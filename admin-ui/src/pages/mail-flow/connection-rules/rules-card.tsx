@@ -17,6 +17,7 @@ import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
 import type { Field } from '../forms/record.ts';
 import { type RecordList, RecordTable, type RowChange, SaveWarning } from '../forms/record-list.tsx';
+import { positionOf, shadows } from './rule-order.ts';
 
 const advanced = (path: string, kind: Field['kind'], more: Partial<Field> = {}): Field => ({
   path,
@@ -39,21 +40,6 @@ const FIELDS: readonly Field[] = [
     advanced(`perMinute.${what}`, 'number', { max: 1_000_000 }),
   ),
 ];
-
-const CONDITIONS = ['peers', 'listeners', 'localAddresses', 'localPorts'] as const;
-
-/** Whether `earlier` matches every connection that `rule` matches. Ranges are compared as written. */
-const shadows = (earlier: ConnectionRule, rule: ConnectionRule): boolean =>
-  CONDITIONS.every((key) => {
-    const wider: readonly unknown[] | undefined = earlier[key];
-    return wider === undefined || rule[key]?.every((item) => wider.includes(item));
-  });
-
-/** A rule for particular clients goes first, and any other goes ahead of those that would hide it. */
-function positionOf(rule: ConnectionRule, others: readonly ConnectionRule[]): number {
-  const index = rule.peers ? 0 : others.findIndex((other) => shadows(other, rule));
-  return index < 0 ? others.length : index;
-}
 
 async function saveRules(
   { rows, reason, isConfirmed }: RowChange<ConnectionRule>,

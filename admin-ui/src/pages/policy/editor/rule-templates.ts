@@ -67,17 +67,29 @@ const stops = (rule: Rule): boolean =>
 const alwaysEncrypts = (rule: Rule): boolean =>
   actionsOf(rule).some((action) => action.do === 'encrypt' && action.otherwise !== 'clear');
 
+const isStrict = (rule: Rule): boolean => stops(rule) || alwaysEncrypts(rule);
+
+/** Whether the condition holds for all mail in its direction. */
+const isCatchAll = (c: Condition): boolean =>
+  'all' in c ? c.all.every(isCatchAll) : 'always' in c || 'direction' in c;
+
 /**
- * Where to insert a rule so that it applies, without overriding a stricter one. It goes above the general rules for its
- * direction. A rule that always encrypts also goes above the exceptions, and one that stops mail above every rule.
+ * Where to insert a rule so that it applies. One that stops mail goes above every rule, and one that always encrypts above
+ * the exceptions and the general rules for its direction. Any other goes above the first general rule that follows the
+ * stricter ones, so that it never overrides those.
  */
 export function positionFor(rules: readonly Rule[], rule: Rule): number {
   if (stops(rule)) return 0;
   const direction = directionOf(rule.when);
-  const position = rules.findIndex((other) => {
-    const otherDirection = directionOf(other.when);
-    if (direction && otherDirection && direction !== otherDirection) return false;
-    return isGeneral(other.when) || (alwaysEncrypts(rule) && !stops(other) && !alwaysEncrypts(other));
-  });
-  return position === -1 ? rules.length : position;
+  const competing = rules.filter(({ when }) => !direction || (directionOf(when) ?? direction) === direction);
+  const catchAll = competing.findIndex(
+    ({ when, disabled }) => !disabled && isCatchAll(when) && (directionOf(when) ?? direction) === direction,
+  );
+  const reachable = catchAll === -1 ? competing : competing.slice(0, catchAll + 1);
+  // A disabled rule counts, because it may be enabled again.
+  const lastStricter = reachable.findLastIndex((other) => isStrict(other) && !isGeneral(other.when));
+  const next = alwaysEncrypts(rule)
+    ? reachable.find((other) => isGeneral(other.when) || !isStrict(other))
+    : reachable.slice(lastStricter + 1).find((other) => isGeneral(other.when));
+  return next ? rules.indexOf(next) : rules.length;
 }

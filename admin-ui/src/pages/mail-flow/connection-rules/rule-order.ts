@@ -1,0 +1,45 @@
+/** The order of connection rules, of which only the first match applies. Pure. */
+
+const CONDITIONS = ['peers', 'listeners', 'localAddresses', 'localPorts'] as const;
+
+type Conditions = {
+  readonly [Key in (typeof CONDITIONS)[number]]?: readonly (string | number)[] | undefined;
+};
+
+/** The address family and the bits of the prefix. Null if the text is not an address or a range. */
+function prefixOf(range: string): string | null {
+  const [address = '', length] = range.split('/');
+  const bits = (parts: readonly string[], radix: number, width: number): string =>
+    parts
+      .map((part) => Number.parseInt(part, radix).toString(2).padStart(width, '0'))
+      .join('')
+      .slice(0, Number(length ?? 128));
+  if (/^\d+(?:\.\d+){3}$/.test(address)) return `4:${bits(address.split('.'), 10, 8)}`;
+  if (!URL.canParse(`http://[${address}]/`)) return null;
+  const halves = new URL(`http://[${address}]/`).hostname.slice(1, -1).split('::');
+  const [head = [], tail = []] = halves.map((half) => half.split(':').filter(Boolean));
+  return `6:${bits([...head, ...Array<string>(8 - head.length - tail.length).fill('0'), ...tail], 16, 16)}`;
+}
+
+function contains(wider: string | number, item: string | number): boolean {
+  const [outer, inner] = [prefixOf(String(wider)), prefixOf(String(item))];
+  return outer && inner ? inner.startsWith(outer) : wider === item;
+}
+
+/** Whether `earlier` matches every connection that `rule` matches. */
+export const shadows = (earlier: Conditions, rule: Conditions): boolean =>
+  CONDITIONS.every((key) => {
+    const wider = earlier[key];
+    return wider === undefined || rule[key]?.every((item) => wider.some((one) => contains(one, item)));
+  });
+
+/** Ahead of the rules that would hide it. A rule for particular clients goes first, but behind those for fewer of them. */
+export function positionOf(rule: Conditions, others: readonly Conditions[]): number {
+  const hiding = others.findIndex((other) => shadows(other, rule));
+  const ahead = hiding < 0 ? others : others.slice(0, hiding);
+  const { peers } = rule;
+  if (!peers) return ahead.length;
+  const isNarrower = (item: string | number): boolean =>
+    peers.some((range) => contains(range, item) && !contains(item, range));
+  return ahead.findLastIndex((other) => other.peers?.some(isNarrower)) + 1;
+}
