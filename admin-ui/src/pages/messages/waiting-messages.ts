@@ -6,6 +6,7 @@ import type { TFunction } from 'i18next';
 import { api } from '../../api/client.ts';
 import type { QuarantineRow, QueuedRow } from '../../api/types.ts';
 import { toast } from '../../components/toast.tsx';
+import { appliesToQueued, withSameRule } from './current-parts.ts';
 
 export type MessageAction = 'release' | 'reprocess' | 'retry' | 'resume' | 'hold' | 'bounce' | 'delete';
 
@@ -43,7 +44,10 @@ export async function findWaiting(
     const held = inQuarantine.rows.filter((row) => row.spoolId === spoolId);
     // An undeliverable message is in both lists. It counts as quarantined.
     const pending = (inQueue?.rows ?? []).filter(
-      (row) => row.spoolId === spoolId && !held.some(({ holdId }) => holdId === row.queueId),
+      (row) =>
+        row.spoolId === spoolId &&
+        appliesToQueued(action, row) &&
+        !held.some(({ holdId }) => holdId === row.queueId),
     );
     const found = appliesToQuarantine(action) ? held : [];
     quarantined.push(...found);
@@ -74,10 +78,13 @@ function inBatches(ids: readonly string[], call: (ids: string[]) => Promise<Resu
 /** If a call fails, the results of the earlier ones are still reported. */
 export async function actOnWaiting(
   action: MessageAction,
-  { quarantined = [], queued = [], skipped = 0 }: Waiting,
+  { quarantined: seen = [], queued = [], skipped: unsuitable = 0 }: Waiting,
   input: { readonly reason: string; readonly text: string },
   t: TFunction,
 ): Promise<void> {
+  const lookUp = async (search: string) => (await api.queue.heldEverywhere.query({ search })).rows;
+  const quarantined = action === 'release' ? await withSameRule(seen, lookUp) : seen;
+  const skipped = unsuitable + seen.length - quarantined.length;
   const quarantineAct = (rule: string | null) =>
     action === 'release' ? (rule === null ? 'release' : 'pastRule') : QUARANTINE_ACTS[action as 'delete'];
   const calls = [

@@ -1,0 +1,17 @@
+/** Actions on messages whose state has changed since they were listed. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { appliesToQueued, withSameRule } from '../../../admin-ui/src/pages/messages/current-parts.ts';
+
+it('does not retry a part that is on hold', () => {
+  const actionsFor = (nextAttemptMs: number | null) =>
+    ['retry', 'hold', 'resume', 'delete'].filter((action) => appliesToQueued(action, { nextAttemptMs }));
+  assert.deepEqual(actionsFor(null), ['resume', 'delete']);
+  assert.deepEqual(actionsFor(1), ['retry', 'hold', 'delete']);
+});
+
+it('does not release a message that another rule has quarantined since', async () => {
+  const seen = ['same', 'changed', 'gone'].map((holdId) => ({ holdId, rule: 'Large attachments' }));
+  const current = [seen[0]!, { holdId: 'changed', rule: 'Patient data' }];
+  assert.deepEqual(await withSameRule(seen, async () => current), [seen[0], seen[2]]);
+});
