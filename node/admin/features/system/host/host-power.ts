@@ -75,6 +75,9 @@ export async function changePower(
     do await wait(POLL_MS);
     while (performance.now() < endMs && !isCancelled() && (await inProgress().catch(() => 0)) > 0);
     if (isCancelled()) throw new Error('an operator changed the run level');
+    // Another member may have left during the drain, for example because it was shut down too.
+    if (!force && isNeededForMajority(await deps.membership()))
+      throw new Error('without this gateway the cluster may now have no majority');
     await daemon.power({ action });
   } catch (error) {
     if (drains && !isCancelled()) writeRunLevel(layout, { level: 'running', ...origin });

@@ -94,6 +94,13 @@ describe('a reboot or shutdown', () => {
     assert.equal(level(), 'running');
   });
 
+  it('is cancelled if another member leaves during the drain', async () => {
+    const views = [cluster('voter voter voter'), cluster('voter voter voter!')];
+    const member = host({ membership: async () => views.shift() ?? 'unknown' });
+    await assert.rejects(changePower(member, REBOOT, real.by('sam'), idle), /cancelled.*no majority/);
+    assert.deepEqual([done, level()], [[], 'running']);
+  });
+
   it('must be forced if the cluster would lose its majority', async () => {
     for (const roles of ['voter voter voter!', 'voter standby', 'voter voter witness!'])
       assert.ok(isNeededForMajority(cluster(roles)), roles);
