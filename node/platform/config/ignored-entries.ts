@@ -5,7 +5,8 @@
 import { stringify } from 'yaml';
 import { writtenAddresses } from '#domain/formats/address/written-addresses.ts';
 import { passwordTarget } from './merge-shared.ts';
-import type { Settings } from './settings.ts';
+import { hasStoredPassword } from './route-passwords.ts';
+import type { IgnoredSetting, Settings } from './settings.ts';
 import { isProxyRange, isRange, parseNextHop, routeDomain } from './written-settings.ts';
 
 type Route = Settings['send']['routes'][number];
@@ -20,7 +21,7 @@ const RANGE = 'is not an IP address or a range such as 192.0.2.0/24';
 export function withoutIgnored(
   settings: Settings,
   rawValueAt: (path: Path) => unknown,
-  hasStoredPassword: (route: Route) => boolean,
+  hasPassword: (route: Route) => boolean,
   report: Report,
 ): Settings {
   const { send, web, portal, publish, fetch } = settings;
@@ -40,7 +41,7 @@ export function withoutIgnored(
         const path = ['send', 'routes', i];
         const hasPort = rawValueAt([...path, 'port']) !== undefined;
         const needsPassword = route.user !== undefined && !route.passwordFile;
-        if (settings.shared?.includes('send.routes') && needsPassword && !hasStoredPassword(route))
+        if (settings.shared?.includes('send.routes') && needsPassword && !hasPassword(route))
           report([...path, 'user'], missingPassword(route));
         return expandRoute(
           withValidFallbackHosts(withParsedHost(route, hasPort, path, report), path, report),
@@ -62,12 +63,22 @@ export function withoutIgnored(
   };
 }
 
+const NO_PASSWORD = 'this gateway has no password for the route';
+
+/** The ignored entries as of now. Entering a route's password takes effect without a restart. */
+export function currentlyIgnored({ data, send, ignored = [] }: Settings): readonly IgnoredSetting[] {
+  const isMissing = send.routes.some(
+    (route) => route.user !== undefined && !route.passwordFile && !hasStoredPassword(data, route),
+  );
+  return isMissing ? ignored : ignored.filter(({ problem }) => !problem.startsWith(NO_PASSWORD));
+}
+
 function missingPassword(route: Route): string {
   const row = stringify(
     { ...passwordTarget(route), passwordFile: 'FILE' },
     { collectionStyle: 'flow', lineWidth: 0 },
   );
-  return `this gateway has no password for the route, so its mail stays in the queue: add ${row.trim()} to send.credentials in sealgate.yaml, or enter the password in the admin UI`;
+  return `${NO_PASSWORD}, so its mail stays in the queue: add ${row.trim()} to send.credentials in sealgate.yaml, or enter the password in the admin UI`;
 }
 
 /** `domain: a.example, b.example` expands to two routes. */

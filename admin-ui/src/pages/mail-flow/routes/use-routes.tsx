@@ -9,6 +9,7 @@ import type { SettingsState } from '../../system/settings/settings-change.tsx';
 import { type Field, withValue } from '../forms/record.ts';
 import type { RecordList } from '../forms/record-list.tsx';
 import { SaveNote, settingValue, useSettingsForm } from '../forms/setting-form.tsx';
+import { hostAndPort } from './host-and-port.ts';
 import { isSmartHost, passwordTarget, RECIPIENT_MX, type Route, routePosition, shadows } from './route.ts';
 
 export const ROUTES = 'send.routes';
@@ -32,8 +33,8 @@ const FIELDS: readonly Field[] = [
   { path: 'mailsPerMinute', kind: 'number', isAdvanced: true },
 ];
 
-export const serverOf = (t: TFunction, { host, port }: Route): string =>
-  host === RECIPIENT_MX ? t('routes.recipientMx') : port === undefined ? host : `${host}:${port}`;
+export const serverOf = (t: TFunction, route: Route): string =>
+  route.host === RECIPIENT_MX ? t('routes.recipientMx') : hostAndPort(route);
 
 export const tlsOf = (t: TFunction, { tls = 'opportunistic' }: Route): string =>
   t(`routes.choice.tls.${tls}`);

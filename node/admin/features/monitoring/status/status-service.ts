@@ -23,6 +23,7 @@ import { lastUnverified } from '#node/mail/receive/cloud/unverified-connections.
 import { expiringSoon, listExpiries } from '#node/pki/ca/expiries.ts';
 import { hsmConsole } from '#node/pki/hsm/client.ts';
 import { invalidCertificateFiles } from '#node/pki/tls/listener-certificate.ts';
+import { currentlyIgnored } from '#node/platform/config/ignored-entries.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -76,7 +77,7 @@ export function statusService(
         hostname: settings.hostname,
         version: VERSION,
         tryOut: settings.tryOut,
-        ignoredSettings: [...(settings.ignored ?? []), ...unboundListeners(deps), ...invalidFiles()],
+        ignoredSettings: [...currentlyIgnored(settings), ...unboundListeners(deps), ...invalidFiles()],
         processes,
         hsm: settings.hsm ? await hsm.state({}).catch(() => null) : null,
         log: hasLedger ? await logStatus() : null,
