@@ -4,7 +4,11 @@ import { it } from 'node:test';
 import type { Rule } from '#domain/policy/rule.ts';
 import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { positionOf, shadows } from '../../../admin-ui/src/pages/mail-flow/connection-rules/rule-order.ts';
-import { positionFor, RULE_TEMPLATES } from '../../../admin-ui/src/pages/policy/editor/rule-templates.ts';
+
+// Imported by URL, because the module's types need the DOM library.
+const { positionFor, RULE_TEMPLATES } = await import(
+  import.meta.resolve('../../../admin-ui/src/pages/policy/editor/rule-templates.ts')
+);
 
 const OUTGOING = { direction: 'outgoing' } as const;
 const exempt: Rule = { name: 'exempt', ...RULE_TEMPLATES.exempt };
