@@ -93,7 +93,7 @@ describe('the admin UI', () => {
   it('is available in German and Dutch', async () => {
     for (const [language, title] of [
       ['de', 'Regeln'],
-      ['nl', 'Regels'],
+      ['nl', 'Beleid'],
     ] as const) {
       await page.goto(`${web.url}/rules`);
       await page.locator('nav select').selectOption(language);
