@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { adminTexts } from '../../support/admin-texts.ts';
 
 const { manualFiles } = await import(pathToFileURL('admin-ui/plugins/manual.ts').href);
-const { PAGES, helpUrl } = await import(pathToFileURL('admin-ui/src/app/navigation.ts').href);
+const { MENU, PAGES, helpUrl } = await import(pathToFileURL('admin-ui/src/app/navigation.ts').href);
 
 const files: Map<string, string | Buffer> = manualFiles();
 const pages = [...files].filter((file): file is [string, string] => file[0].endsWith('.html'));
@@ -34,6 +34,35 @@ it('has a label and search keywords for every page', () => {
     ),
     [],
   );
+});
+
+it('gives only menu paths that exist', () => {
+  const texts = adminTexts('en');
+  const allTexts = JSON.stringify(texts);
+  const tabs = new Map<string, string[]>(
+    MENU.map(({ label, pages }: { label: string; pages: { name: string }[] }) => [
+      label.split('.').reduce((part, key) => part[key], texts),
+      pages.map(({ name }) => texts.nav.page[name]),
+    ]),
+  );
+  const isValid = ([item = '', next = '', ...rest]: string[]): boolean =>
+    tabs.has(item) &&
+    (!tabs.has(next) || tabs.get(item)!.includes(next)) &&
+    [next, ...rest].every((label) => allTexts.includes(`:"${label}"`));
+  const paths = pages.flatMap(([, html]) =>
+    [...html.matchAll(/<strong>([^<]+→[^<]+)<\/strong>/g)].map(([, path = '']) =>
+      path
+        .replaceAll('&amp;', '&')
+        .split(/\s+→\s+/)
+        .map((label) => label.replace(/\s+/g, ' ')),
+    ),
+  );
+  assert.ok(paths.length > 30);
+  assert.deepEqual(
+    paths.filter((path) => !isValid(path)),
+    [],
+  );
+  assert.equal(isValid(['System', 'Alerts']), false);
 });
 
 it('has a target for every link and picture', () => {

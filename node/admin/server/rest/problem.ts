@@ -8,7 +8,10 @@ import { REQUEST_TOO_LARGE } from '#node/admin/server/api/request-guard.ts';
 
 /** The HTTP status and remedy for each code. */
 const API_PROBLEMS = {
-  'no-token': [401, 'Create a token under Operators, Tokens, and send it as "Authorization: Bearer TOKEN".'],
+  'no-token': [
+    401,
+    'Create a token under Operators > API tokens, and send it as "Authorization: Bearer TOKEN".',
+  ],
   'out-of-scope': [403, 'Use a token whose scope includes this procedure and whose creator may call it.'],
   'for-persons': [403, 'Use the admin UI or the command line.'],
   'no-such-procedure': [404, 'Look it up in /api/v1/openapi.json.'],
