@@ -73,8 +73,20 @@ export function userSummary(models: UserModels, address: string): UserSummary {
   };
 }
 
-/** Sorted by address. A person is shown under the primary address, unless only another one has a seat. */
-export function userSummaries(models: UserModels): UserSummary[] {
+/** Listing 100,000 users takes most of a second, and a search asks again for every few letters typed. */
+const latest = new WeakMap<UserModels, { revision: bigint; rows: readonly UserSummary[] }>();
+
+/** Sorted by address. */
+export function userSummaries(models: UserModels & Pick<ReadModels, 'revision'>): readonly UserSummary[] {
+  const known = latest.get(models);
+  if (known && known.revision === models.revision) return known.rows;
+  const rows = listUsers(models);
+  latest.set(models, { revision: models.revision, rows });
+  return rows;
+}
+
+/** A person is shown under the primary address, unless only another one has a seat. */
+function listUsers(models: UserModels): UserSummary[] {
   const { people, directory } = models;
   const shown = new Map<string, string>();
   const personOf = (address: string): string =>

@@ -264,6 +264,18 @@ describe('the message search', () => {
     assert.deepEqual(await found({ search: 'winter', direction: 'outbound' }), ['karl']);
   });
 
+  it('continues an interrupted upgrade of the index', async () => {
+    for (const id of ['a', 'b']) send(here, id, { 'bob@p.example': 'clear' });
+    await found({});
+    await withStore(async (store) => {
+      await store.clear({ gt: 'term!direction!', lt: 'term!direction!\uffff' });
+      await store.put('format', '2');
+      await store.put('reindexed', 'mail!a');
+    });
+    assert.deepEqual(await found({ direction: 'outbound' }), ['b'], 'starts after the checkpoint');
+    assert.deepEqual(await found({ state: 'sent' }), ['b', 'a'], 'keeps what it has already written');
+  });
+
   it('keeps only the newest rejections, and no expired ones', async () => {
     for (const sender of ['a', 'b', 'c', 'd']) reject(here, sender);
     await found({});
