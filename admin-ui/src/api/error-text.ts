@@ -1,8 +1,8 @@
 /** Turns an error into a translated message. */
 import type { TFunction } from 'i18next';
-import { reasonText } from '../locale/reasons.ts';
 import { isApiError } from './client.ts';
 import { invalidText } from './invalid-text.ts';
+import { reasonText } from './reasons.ts';
 
 /** An error raised by the UI itself. Its message is a translation key, and its cause fills the text's `detail`. */
 export class TextError extends Error {}

@@ -117,10 +117,10 @@ export function pastPages(staged: () => PastStage): void {
     await page.getByRole('button', { name: 'Last 7 days' }).click();
     const automatic = page.getByLabel(/Show automatic changes/);
     await automatic.waitFor();
-    assert.doesNotMatch(await page.getByRole('table').innerText(), /[0-9a-f]{32}|\[\]/i);
+    assert.doesNotMatch((await page.getByRole('table').allInnerTexts()).join(), /[0-9a-f]{32}|\[\]/i);
     await look('past-period');
     const total = async () =>
-      Number.parseInt(await page.locator('.sg-table-bar [aria-live]').first().innerText(), 10);
+      Number.parseInt((await page.locator('.sg-table-bar [aria-live]').first().allInnerTexts()).join(), 10);
     const manual = await total();
     await automatic.check();
     assert.ok((await total()) > manual);
@@ -131,7 +131,7 @@ export function pastPages(staged: () => PastStage): void {
     const table = page.getByRole('table');
     await table.getByRole('cell', { name: 'Command line' }).first().waitFor();
     assert.doesNotMatch(
-      await table.innerText(),
+      (await table.allInnerTexts()).join(),
       /signed in|Session still|\tGateway |automatic|[0-9a-f]{32}/i,
     );
     await look('past-events');

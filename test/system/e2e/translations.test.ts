@@ -72,7 +72,7 @@ describe('the admin UI texts', () => {
   });
 
   it('translate a reason by its code, and fall back to its English text', async () => {
-    const { reasonText } = await import(pathToFileURL('admin-ui/src/locale/reasons.ts').href);
+    const { reasonText } = await import(pathToFileURL('admin-ui/src/api/reasons.ts').href);
     const t = await translator('de');
     const step = reason('step.methodUnavailable', {
       method: methodName('smime'),
@@ -89,7 +89,7 @@ describe('the admin UI texts', () => {
   });
 
   it('exist for every result of a dry run', async () => {
-    const { reasonText } = await import(pathToFileURL('admin-ui/src/locale/reasons.ts').href);
+    const { reasonText } = await import(pathToFileURL('admin-ui/src/api/reasons.ts').href);
     const t = await translator('en');
     const copies = [null, 'smime', 'openpgp', 'pdf', 'webmail'].flatMap((encrypt) =>
       [null, 'smime', 'openpgp'].flatMap((sign) => [

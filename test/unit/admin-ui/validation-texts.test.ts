@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { readRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
 import { invalidField } from '#node/admin/server/api/invalid-field.ts';
 import { line, reason } from '#node/admin/server/api/trpc.ts';
-import { problemText } from '../../../admin-ui/src/locale/reasons.ts';
+import { problemText } from '../../../admin-ui/src/api/reasons.ts';
 import { adminTexts } from '../../support/admin-texts.ts';
 
 const t = await createInstance().init({

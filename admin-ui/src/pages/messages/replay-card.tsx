@@ -2,6 +2,7 @@
 import { Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
+import { resultText } from '../../api/reasons.ts';
 import type { MessageTrace, Replay } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { ActionButton } from '../../components/buttons.tsx';
@@ -10,7 +11,6 @@ import { Card } from '../../components/layout.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { BodyText, Hint, ItemTitle, StatusBadge } from '../../components/text.tsx';
 import { useAction } from '../../components/use-action.ts';
-import { resultText } from '../../locale/reasons.ts';
 import { EvaluatedRules } from '../policy/evaluated-rules.tsx';
 
 export function ReplayCard({ mail }: { mail: MessageTrace }) {

@@ -5,6 +5,7 @@ import { type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../api/client.ts';
 import { errorText } from '../../api/error-text.ts';
+import { resultText } from '../../api/reasons.ts';
 import type { DraftComparison as Comparison } from '../../api/types.ts';
 import { useCan } from '../../auth/use-session.ts';
 import { SelectField } from '../../components/fields.tsx';
@@ -14,7 +15,6 @@ import { TextLink } from '../../components/links.tsx';
 import { Notice } from '../../components/notice.tsx';
 import { BodyText, Hint, StatusBadge, type Tone } from '../../components/text.tsx';
 import { useForm } from '../../components/use-form.ts';
-import { resultText } from '../../locale/reasons.ts';
 import { usePolicyScope } from './editor/policy-context.ts';
 
 const COUNTS = ['100', '1000', '10000'] as const;

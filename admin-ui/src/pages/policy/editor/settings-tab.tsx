@@ -2,8 +2,8 @@
 import { Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
+import { problemText } from '../../../api/reasons.ts';
 import type { RuleSet, SourceProblem } from '../../../api/types.ts';
-import { problemText } from '../../../locale/reasons.ts';
 import { CommandsEditor } from './commands-editor.tsx';
 import { NamesEditor } from './names-editor.tsx';
 import {

@@ -4,11 +4,11 @@ import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { VIEWED_AT } from '../../../api/past.ts';
 import { invalidate } from '../../../api/query-client.ts';
+import { problemText } from '../../../api/reasons.ts';
 import type { PolicyState, Rule, RuleSet, SourceProblem } from '../../../api/types.ts';
 import { useUnsavedEdits } from '../../../auth/unsaved-edits.ts';
 import { useCan, useSession } from '../../../auth/use-session.ts';
 import { useAction } from '../../../components/use-action.ts';
-import { problemText } from '../../../locale/reasons.ts';
 import { usePolicyScope } from './policy-context.ts';
 
 interface Edits {
