@@ -71,6 +71,7 @@ export async function manualPictures(gateway: Gateway): Promise<void> {
       tracking: '/mails',
       rules: '/rules',
     })) {
+      await page.setViewportSize({ width: 1440, height: name === 'overview' ? 1000 : 900 });
       await navigate(page, path);
       await save(page, name);
     }
