@@ -50,10 +50,14 @@ export function timelineOf(parts: MailParts): TimelineEntry[] {
   for (const { atMs, recipient, why } of holds) {
     events.push({ ...EMPTY_FIELDS, atMs, what: 'hold', recipients: [recipient], answer: why });
   }
-  for (const { recipient, rule, end, why, atMs } of decided?.recipients ?? []) {
+  const firstAttemptMs = new Map(sent.toReversed().map(({ queueId, atMs }) => [queueId, atMs]));
+  for (const { recipient, rule, end, why, copies, ...own } of decided?.recipients ?? []) {
+    // The decision is recorded after the copies are queued, so a fast delivery can precede it.
+    const attempts = copies.flatMap(({ queueId }) => firstAttemptMs.get(queueId) ?? []);
+    const atMs = Math.min(own.atMs ?? decided?.atMs ?? 0, ...(end === 'delivered' ? attempts : []));
     const answer = causeOf({ rule, why });
     const what = end === 'delivered' ? 'queued' : end;
-    events.push({ ...EMPTY_FIELDS, atMs: atMs ?? decided?.atMs ?? 0, what, recipients: [recipient], answer });
+    events.push({ ...EMPTY_FIELDS, atMs, what, recipients: [recipient], answer });
   }
   for (const { atMs, act, recipients, by, reason } of acts) {
     events.push({ ...EMPTY_FIELDS, atMs, what: `act-${act}`, recipients, by, reason });

@@ -98,3 +98,14 @@ describe('the trace of a message with many recipients', () => {
     assert.deepEqual(timelineOf(parts).find(({ what }) => what === 'hold')?.recipients, PEOPLE);
   });
 });
+
+it('the timeline shows a message as queued before it is delivered, even if the decision was recorded later', () => {
+  const parts = withRecords(NO_PARTS, [
+    decided(() => 'q', 'delivered', 6),
+    sent('q', 'delivered', 5, PEOPLE),
+  ]);
+  assert.deepEqual(
+    timelineOf(parts).map(({ what }) => what),
+    ['queued', 'attempt-delivered'],
+  );
+});
