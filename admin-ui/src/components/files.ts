@@ -4,7 +4,7 @@ import { TextError } from '../api/error-text.ts';
 
 type Exported = Awaited<ReturnType<typeof api.certificates.export.query>>;
 
-const FILE_BYTES_MAX = 10 * 1024 * 1024; // The server's limit for any file. It reports lower limits itself.
+const FILE_BYTES_MAX = 10.5 * 1024 * 1024; // The most that the server accepts for any file. It reports lower limits itself.
 const CHUNK_CHARS = 0x8000; // Stays below the limit on the number of function arguments.
 
 export function saveFile({ fileName, mediaType, base64 }: Exported): void {

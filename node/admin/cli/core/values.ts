@@ -6,7 +6,7 @@ import { ambiguousNumber } from '#domain/kernel/text/quantity.ts';
 import { DAY_MS, HOUR_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { isDate } from '#domain/policy/local-time.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import { FILE_BYTES_MAX, fileTooLarge } from '#node/admin/server/api/file-input.ts';
+import { FILE_BYTES_MAX, fileTooLarge, LIST_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import { readCaFile, readPasswordFile } from '#node/platform/config/read-text-file.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { readConfigText } from '#node/platform/config/written-text.ts';
@@ -124,7 +124,7 @@ export const passwordFile = valueType('FILE', (path) => readPasswordFile(path));
 export const caFile = valueType('FILE', (path) => readCaFile(path));
 
 export function readBase64(path: string): string {
-  if (statSync(path).size > FILE_BYTES_MAX)
+  if (statSync(path).size > LIST_BYTES_MAX)
     throw new CommandFailed(`${path}: ${fileTooLarge(FILE_BYTES_MAX)}`);
   return readFileSync(path).toString('base64');
 }

@@ -6,6 +6,8 @@ export const MB = 1024 * KB;
 
 /** The limit for any file in one request. */
 export const FILE_BYTES_MAX = 10 * MB;
+/** Lists of users may exceed that slightly, because released clients rely on it. */
+export const LIST_BYTES_MAX = 10.5 * MB;
 /** For a few certificates, or a key with its chain, which is about 20 KB. */
 export const SMALL_FILE_BYTES_MAX = 500 * KB;
 
@@ -15,6 +17,8 @@ export const fileTooLarge = (bytesMax: number): string =>
 
 export const base64Input = (bytesMax = FILE_BYTES_MAX) =>
   z.base64().max(Math.ceil(bytesMax / 3) * 4, fileTooLarge(bytesMax));
+
+export const listFileInput = () => z.base64().max((LIST_BYTES_MAX / 3) * 4, fileTooLarge(FILE_BYTES_MAX));
 
 /** For a text file, such as PEM, that is sent as it is. */
 export const textFileInput = (bytesMax: number) => z.string().max(bytesMax, fileTooLarge(bytesMax));

@@ -9,6 +9,18 @@ export const NAME_RULES = {
 
 const PATTERNS = { hyphens: /^[a-z0-9][a-z0-9-]*$/, punctuation: /^[a-z0-9][a-z0-9._-]*$/ };
 
+/**
+ * Reports a wrong length as `min` and `max` would, but counts characters instead of UTF-16 units, and leaves the published
+ * schema as it was released.
+ */
+export const nameLength = (minimum: number, maximum: number) =>
+  z.check<string>(({ value: input, issues }) => {
+    const { length } = [...input];
+    if (length < minimum)
+      issues.push({ code: 'too_small', origin: 'string', minimum, inclusive: true, input });
+    if (length > maximum) issues.push({ code: 'too_big', origin: 'string', maximum, inclusive: true, input });
+  });
+
 /** Length and characters are checked separately, so that the error names the cause. */
 export const nameInput = (allows: keyof typeof NAME_RULES, charsMax = 40) =>
-  z.string().trim().min(1, { abort: true }).max(charsMax).regex(PATTERNS[allows], NAME_RULES[allows]);
+  z.string().trim().check(nameLength(1, charsMax)).regex(PATTERNS[allows], NAME_RULES[allows]);

@@ -3,7 +3,7 @@
 import { gzipSync } from 'node:zlib';
 import { z } from 'zod';
 import { followedServersSchema } from '#domain/users/directories.ts';
-import { base64Input } from '#node/admin/server/api/file-input.ts';
+import { listFileInput } from '#node/admin/server/api/file-input.ts';
 import {
   actorOf,
   change,
@@ -22,7 +22,7 @@ const listName = line(60).regex(/^[^/]*$/, 'a name without a slash');
 
 const file = z.strictObject({
   /** The file, optionally gzipped. */
-  base64: base64Input().min(1), // About 200 MB of text when compressed.
+  base64: listFileInput().min(1), // About 200 MB of text when compressed.
   list: listName.default(''),
   isPartial: z.boolean().default(false),
   encoding: z.enum(ENCODINGS).nullable().default(null),

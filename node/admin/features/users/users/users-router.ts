@@ -3,8 +3,9 @@
 import { z } from 'zod';
 import { RECIPIENT_CHECKS } from '#domain/users/mail-domain.ts';
 import { NAME_CHARACTERS_MAX } from '#domain/users/person.ts';
-import { base64Input } from '#node/admin/server/api/file-input.ts';
+import { listFileInput } from '#node/admin/server/api/file-input.ts';
 import { FIELD_MESSAGES } from '#node/admin/server/api/invalid-field.ts';
+import { nameLength } from '#node/admin/server/api/name-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import {
   actorOf,
@@ -47,11 +48,17 @@ export const usersRouter = router({
     .query(({ ctx, input }) => ctx.services.people.locate(input)),
 
   enroll: change({ access: 'people', scope: 'organisation', discloses: 'nothing' })
-    .input(z.strictObject({ address, name: line(NAME_CHARACTERS_MAX), reason: optionalReason }))
+    .input(
+      z.strictObject({
+        address,
+        name: line(200).check(nameLength(0, NAME_CHARACTERS_MAX)),
+        reason: optionalReason,
+      }),
+    )
     .mutation(forwardTo((services) => services.people.enroll)),
 
   enrollList: change({ access: 'people', scope: 'organisation', discloses: 'nothing', storesResponse: true })
-    .input(z.strictObject({ base64: base64Input(), reason: optionalReason }))
+    .input(z.strictObject({ base64: listFileInput(), reason: optionalReason }))
     .mutation(({ ctx, input }) =>
       ctx.services.people.enrollList(
         { bytes: Buffer.from(input.base64, 'base64') },
