@@ -23,7 +23,7 @@ export function domainColumns(rows: readonly MailDomainRow[], t: TFunction): Col
       value: ({ organisation = 'first' }) => organisationName(organisation, t),
       filter: true,
     },
-    { label: t('domains.people'), value: (row) => row.people },
+    { label: t('domains.people'), value: (row) => row.users },
     { label: t('domains.recipients'), value: (row) => t(`domains.check.${row.recipientCheck}`) },
     rows.some(({ published }) => published !== null) && {
       label: t('domains.keys'),

@@ -13,7 +13,7 @@ export const commands: Commands = {
     supportsAt: true,
     run: listRows((api) => api.people.domains.query(), {
       domain: (r) => r.domain,
-      users: (r) => r.people,
+      users: (r) => r.users,
       language: (r) => r.language,
       recipients: (r) => (r.recipientCheck === 'people' ? 'users' : r.recipientCheck),
       keys: (r) => (r.published === null ? '-' : r.published ? 'published' : 'not published'),

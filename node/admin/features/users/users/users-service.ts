@@ -49,6 +49,9 @@ export interface MailDomainRow {
   readonly recipientCheck: RecipientCheck;
   /** Whether the key server publishes its users' keys; null if this gateway has no key server. */
   readonly published: boolean | null;
+  /** Its active users. */
+  readonly users: number;
+  /** The same, plus one if it has domain keys. */
   readonly people: number;
   readonly sinceMs: number;
 }
@@ -180,10 +183,7 @@ export function usersService(deps: ServiceDeps) {
       await perform(deps, personDecider, personStream(canonical), { type: 'RemovePerson' }, by);
     },
     async domains(): Promise<readonly MailDomainRow[]> {
-      const people = Map.groupBy(
-        [...models.people.people()].filter(({ address }) => domainOfKeys(address) === null),
-        ({ address }) => domainPart(address).toLowerCase(),
-      );
+      const people = Map.groupBy(models.people.people(), ({ address }) => domainPart(address).toLowerCase());
       return [...models.people.domains()].map(
         ({ domain, organisation, settings, recipientCheck, published, sinceMs }) => ({
           domain,
@@ -192,6 +192,7 @@ export function usersService(deps: ServiceDeps) {
           recipientCheck,
           published: deps.settings.publish ? published : null,
           sinceMs,
+          users: people.get(domain)?.filter(({ address }) => domainOfKeys(address) === null).length ?? 0,
           people: people.get(domain)?.length ?? 0,
         }),
       );

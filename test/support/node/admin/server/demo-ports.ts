@@ -798,6 +798,7 @@ export function demoPorts(state: DemoState): AdminServices {
           language: 'en',
           recipientCheck: 'mail-server',
           published: true,
+          users: 2,
           people: 2,
           sinceMs: NOW,
         })),
