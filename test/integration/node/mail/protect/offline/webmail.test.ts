@@ -56,6 +56,7 @@ const portsOf = (side: Side) =>
   ({
     ...pair[side],
     hostname: 'gateway.example.org',
+    settings: {},
     finish: async (copy: unknown) => copy,
     leads: async () => side === 'voter',
     gateways: { mayHaveUnmergedChanges: async () => pair.isCut() },
