@@ -88,7 +88,14 @@ it('reloads if an upgrade has removed a file, but only once', async () => {
   await page.goto(stage.web.url);
   await settled(page);
   await page.evaluate('window.isOldRelease = true');
-  await page.route('**/assets/approvals-page-*', (route) => route.fulfill({ status: 404 }), { times: 1 });
+  // The file stays missing until the page is reloaded, since pointing at the link already requests it.
+  let isReloaded = false;
+  page.once('domcontentloaded', () => {
+    isReloaded = true;
+  });
+  await page.route('**/assets/approvals-page-*', (route) =>
+    isReloaded ? route.continue() : route.fulfill({ status: 404 }),
+  );
   await page.getByRole('link', { name: 'Approvals', exact: true }).click();
   await page.getByRole('heading', { name: 'Approvals', level: 1 }).waitFor();
   assert.equal(await page.evaluate('window.isOldRelease'), undefined);
