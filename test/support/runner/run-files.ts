@@ -10,7 +10,10 @@ import { isExclusive, isStory, type Suite } from './suites.ts';
 
 /** Ends a test that hangs. The longest take a few minutes on a busy machine. */
 const TIMEOUT_MINUTES = 11;
-const FUZZ_MS = 1000 * Number(process.env.SEALGATE_FUZZ_SECONDS ?? 0);
+const { SEALGATE_FUZZ_SECONDS = 0, SEALGATE_FAULT_RUNS = 0, SEALGATE_SEEDS = 0 } = process.env;
+/** `npm run fault` asks for longer runs. */
+const EXTRA_SECONDS =
+  Number(SEALGATE_FUZZ_SECONDS) + 10 * Number(SEALGATE_FAULT_RUNS) + Number(SEALGATE_SEEDS);
 /** Shuffles the tests of each file that is not a story. */
 const ORDER_SEED = Number(process.env.SEALGATE_TEST_ORDER ?? 1);
 
@@ -39,7 +42,7 @@ export async function runFiles(
     ? await (await import('../e2e/browser.ts')).startSharedBrowser()
     : undefined;
 
-  const timeout = (suite.timeoutMinutes ?? TIMEOUT_MINUTES) * 60_000 + FUZZ_MS;
+  const timeout = (suite.timeoutMinutes ?? TIMEOUT_MINUTES) * 60_000 + EXTRA_SECONDS * 1000;
   // Starting a process takes longer than most unit tests.
   const processes = Map.groupBy(files, (file) =>
     suite.isInProcess && !isStory(file) ? dirname(file) : file,
