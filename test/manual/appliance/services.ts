@@ -227,9 +227,13 @@ describe('the services of the Debian package', { timeout: 3_600_000 }, () => {
   });
 
   it('present an uploaded certificate, which no other server can read', async () => {
-    run(
+    const web = gateway.pidOf('sealgate-web');
+    const output = run(
       `cd /root; ${NEW_CERTIFICATE('uploaded')}; sealgate system upload receive uploaded.pem uploaded.key ${WHY}`,
     );
+    // `web` restarts only after it has answered.
+    if (output.includes('the admin UI restarts'))
+      await gateway.says('systemctl show -P MainPID sealgate-web', new RegExp(`^(?!${web}$)[1-9]`, 'm'));
     await gateway.says('openssl s_client -starttls smtp -connect 127.0.0.1:25 </dev/null', /CN ?= ?uploaded/);
     await gateway.ready();
     assert.match(as('portal', 'cat /var/lib/sealgate/tls/receive/receive.pem'), /denied/);
