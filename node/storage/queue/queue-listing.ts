@@ -2,8 +2,8 @@
  * The outgoing queue as the admin UI and CLI see it: addresses, times and replies, never contents.
  *
  * It is built from the sender's journal and the file names in the queue folder. A message that is not yet journaled
- * appears only as an id, since no other process can open it. The journal is read incrementally, so with 100,000 queued
- * messages a listing takes 100 ms instead of a second.
+ * appears only as an id, since no other process can open it. The journal is read incrementally, so most of a
+ * listing's time is spent reading the folder.
  */
 import { readdirSync, statSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -47,16 +47,21 @@ export function listQueue(layout: Layout): QueueListing {
 const isFresh = ({ attempts, held, lastAnswer }: QueuedState): boolean =>
   attempts === 0 && !held && lastAnswer === '';
 
-/** Waits until every message that is queued now has been journaled or has left, but briefly: the sender may be down. */
-export async function waitUntilJournaled(layout: Layout): Promise<void> {
+/**
+ * Lists the queue once every message that is in it now has been journaled or has left. The wait is brief, because the
+ * sender may be down.
+ */
+export async function listWhenJournaled(layout: Layout): Promise<QueueListing> {
+  const listing = listQueue(layout);
+  let ids = listing.undescribed;
+  if (ids.length === 0) return listing;
   const deadlineMs = performance.now() + JOURNALED_WITHIN_MS;
-  let ids = idsIn(layout.queueReady);
-  while (performance.now() < deadlineMs) {
+  while (ids.length > 0 && performance.now() < deadlineMs) {
+    await wait(POLL_MS);
     const { states, gone } = readJournal(layout);
     ids = ids.filter((id) => !states.has(id) && !gone.has(id));
-    if (ids.length === 0) return;
-    await wait(POLL_MS);
   }
+  return listQueue(layout);
 }
 
 /** The ids that have left the queue. The sender drops a file that comes again under one of them. */

@@ -23,7 +23,7 @@ import {
   runQueueCommand,
   sumOf,
 } from '#node/storage/queue/queue-command.ts';
-import { listQueue, waitUntilJournaled } from '#node/storage/queue/queue-listing.ts';
+import { listQueue, listWhenJournaled } from '#node/storage/queue/queue-listing.ts';
 import { dropHeld, isHoldId, type ReleaseRequest, requestRelease } from '#node/storage/spool/hold-folder.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
@@ -215,7 +215,7 @@ export function localQueue(
     { id: input, text }: ActionRequest,
     by: Actor,
   ): Promise<undefined> {
-    await waitUntilJournaled(layout);
+    await listWhenJournaled(layout);
     const resolved = resolveShortId(input, queued(), NOT_QUEUED);
     const spooled = resolved.spooled && (await spool.described(resolved.spooled));
     const part = spooled ? partOf(spooled) : resolved;
@@ -255,8 +255,8 @@ export function localQueue(
   /** Called only on the gateway where the command was issued. */
   async function recordForDomain({ act, domain }: DomainActionRequest, by: Actor): Promise<void> {
     const spooled = await spool.list();
-    await waitUntilJournaled(layout);
-    const mails = queuedList(layout, { ...NO_QUEUE_FILTERS, domain }, spooled).total;
+    const listing = await listWhenJournaled(layout);
+    const mails = queuedList(listing, { ...NO_QUEUE_FILTERS, domain }, spooled).total;
     const details = { type: 'DomainQueueActed', act, domain, mails, at: by.atMs } as const;
     const stream = domainQueueStream(domain.toLowerCase());
     const record = () => perform(deps, mailActsDecider, stream, { type: 'RecordAct', act: details }, by);
@@ -332,8 +332,7 @@ export function localQueue(
   return {
     async list(): Promise<QueuedRow[]> {
       const spooled = await spool.list();
-      await waitUntilJournaled(layout);
-      const { described, undescribed } = listQueue(layout);
+      const { described, undescribed } = await listWhenJournaled(layout);
       return [
         ...withSpooled(described, spooled).map(queueRow),
         ...undescribed.map((queueId) => unreadRow(queueId, Date.now())),
@@ -341,8 +340,7 @@ export function localQueue(
     },
     async queued(query: QueuedQuery): Promise<QueuedList> {
       const spooled = await spool.list();
-      await waitUntilJournaled(layout);
-      return queuedList(layout, query, spooled);
+      return queuedList(await listWhenJournaled(layout), query, spooled);
     },
     explainRoute(address: string, via?: string) {
       if (via !== undefined && namedRoute(deps.settings.send.routes, via) === null)

@@ -2,8 +2,7 @@
 
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { matches } from '#node/admin/server/api/service-deps.ts';
-import type { Layout } from '#node/platform/config/layout.ts';
-import { listQueue } from '#node/storage/queue/queue-listing.ts';
+import type { QueueListing } from '#node/storage/queue/queue-listing.ts';
 import type { QueuedState } from '#node/storage/queue/queue-state.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 import { mergePages, type NamedList, pageAfterCursor, queuedCursor } from './pagination.ts';
@@ -91,11 +90,10 @@ export function isAddressIn(pattern: string): (address: string) => boolean {
 }
 
 export function queuedList(
-  layout: Layout,
+  { described, undescribed }: QueueListing,
   query: QueuedQuery,
   spooled: readonly ListedMessage[] = [],
 ): QueuedList {
-  const { described, undescribed } = listQueue(layout);
   const { search, domain, sender, state: wanted } = query;
   const isSelected = domain === '' ? () => true : inDomain(domain);
   const words = search.split(/\s+/).filter(Boolean);
@@ -105,8 +103,8 @@ export function queuedList(
   for (const state of withSpooled(described, spooled)) {
     if (wanted !== null && state.held !== (wanted === 'stopped')) continue;
     const waiting = pendingRecipients(state);
-    const selectedDomains = new Set(waiting.map(domainOf).filter(isSelected));
-    if (domain !== '' && selectedDomains.size === 0) continue;
+    const selectedDomains = waiting.map(domainOf).filter(isSelected);
+    if (domain !== '' && selectedDomains.length === 0) continue;
     if (!matches(sender, state.sender ?? '')) continue;
     const { queueId, lastAnswer } = state;
     if (!words.every((word) => matches(word, queueId, state.sender ?? '', lastAnswer, ...waiting))) continue;
@@ -114,7 +112,7 @@ export function queuedList(
     const { queuedAtMs: oldestMs, held } = state;
     const age = AGE_LIMITS_HOURS.findIndex((hours) => nowMs - oldestMs < hours * HOUR_MS);
     const ages = AGE_LIMITS_HOURS.map((_, index) => Number(index === age));
-    for (const item of selectedDomains) {
+    for (const item of new Set(selectedDomains)) {
       const one = { domain: item, mails: 1, stopped: Number(held), oldestMs, ages, lastAnswer };
       const known = domains.get(item);
       domains.set(item, known ? mergeDomains(one, known) : one); // Messages are sorted oldest first.

@@ -14,6 +14,7 @@ import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { queuedList } from '#node/admin/features/mail/queue/queued-messages.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'sealgate-waiting-'));
@@ -45,7 +46,7 @@ function gateway(mails: number[]): LocalQueue {
     }));
   const lists: Pick<LocalQueue, 'held' | 'queued'> = {
     held,
-    queued: async (asked) => queuedList(layout, asked),
+    queued: async (asked) => queuedList(listQueue(layout), asked),
   };
   return lists as LocalQueue;
 }
