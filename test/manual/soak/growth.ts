@@ -35,6 +35,7 @@ const NOISE: Readonly<Record<Unit, number>> = {
 const KEPT: Readonly<Record<string, { readonly mail: number; readonly change: number }>> = {
   'trace/': { mail: 3000, change: 500 },
   'web/trace-index/': { mail: 5000, change: 0 },
+  'web/report-counts/': { mail: 300, change: 0 },
   'decisions/records/': { mail: 2000, change: 0 },
   'ledger/log/': { mail: 0, change: 4000 },
 };
