@@ -135,7 +135,12 @@ describe('the queue commands', () => {
       submit(gateway.outsidePort, { from: 'eva.winter@p.example', to: ['relay@elsewhere.example'], mail }),
     );
     await waits(({ rows }) => rows[0]?.attempts === 1);
-    const out = await done('trace', '--search', 'winter');
+    let out = '';
+    const isTraced = async () => {
+      out = await done('trace', '--search', 'winter');
+      return /eva\.winter/.test(out) && /karl\.winter@down\.example +deferred/.test(out);
+    };
+    await until(isTraced, WAIT_MS, () => out);
     assert.match(out, /eva\.winter@p\.example +relay@elsewhere\.example +rejected +5\d\d 5\.7\.1/);
     assert.match(out, /karl\.winter@down\.example/);
     assert.match(await done('trace', /rejected\.\S+/.exec(out)?.[0] ?? ''), /eva\.winter/);
