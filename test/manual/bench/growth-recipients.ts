@@ -4,13 +4,13 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { createMessage, encrypt, generateKey, type PrivateKey } from 'openpgp';
 import { DAY, type Made, pem, person } from '../../support/node/formats/crypto/x509/made-certificate.ts';
 import { importFile, PARTNER, SENDER } from './bench-gateway.ts';
-import type { BenchRow } from './bench-row.ts';
+import { type BenchRow, inRounds, median } from './bench-row.ts';
 import { type Costs, carry, mailCost, type Stand, slopeRow, type Traffic } from './growth-cost.ts';
 import { BY_OPENPGP, BY_SMIME, growthStand } from './growth-stand.ts';
 import { type MailAuthority, mailAuthority } from './mail-authority.ts';
 import { addPartners, addressOfPartner, trustedAuthority } from './many-partners.ts';
 import { TEXT_ONLY_BYTES, textEntity, textMessage, withCrLf } from './sample-messages.ts';
-import { scaled } from './scale.ts';
+import { ROUNDS, scaled } from './scale.ts';
 
 const MOST = scaled(1000);
 /** The number of recipients, and enough messages to take about a second. */
@@ -111,9 +111,12 @@ async function importOpenPgpKeys({ gateway }: Stand, path: string): Promise<void
 async function rowFor(what: string, stand: Stand, kind: Kind): Promise<BenchRow> {
   await carry(stand, kind(WARM_UP_RECIPIENTS, WARM_UP_MAILS));
   await carry(stand, kind(MOST, 2)); // Each certificate is validated once, and parsed once by each worker.
+  // In a single run, a pause for compilation or garbage collection can double the cost of so few messages.
   const costs: Costs = new Map();
-  for (const [count, mails] of STEPS)
-    costs.set(count, await mailCost(`${count} recipients, ${what}`, stand, kind(count, mails)));
+  for (const [count, mails] of STEPS) {
+    const cost = () => mailCost(`${count} recipients, ${what}`, stand, kind(count, mails));
+    costs.set(count, median(await inRounds(ROUNDS, cost)));
+  }
   return slopeRow(`recipients, ${what}`, costs);
 }
 

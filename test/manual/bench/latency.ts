@@ -20,6 +20,8 @@ import { type Load, repeated, sendLoad, timedSink } from './timed-load.ts';
 
 const ROUND_SECONDS = 4;
 const WARM_UP_MAILS = scaled(1500);
+/** At full speed messages are handled in batches, so the JIT compiler still has work to do when they come singly. */
+const PACED_WARM_UP_ROUNDS = 6;
 const MESSAGE = textMessage(SENDER, [PARTNER]);
 
 export async function bench(): Promise<BenchRow[]> {
@@ -54,7 +56,7 @@ export async function bench(): Promise<BenchRow[]> {
   await publish(gateway, protectedBy('smime'));
   const encrypted = { arrivesAs: /enveloped-data/ };
   await sendLoad(sink, { ...load, ...encrypted, messages: repeated(MESSAGE, WARM_UP_MAILS >> 1) });
-  await paced(100, encrypted);
+  await inRounds(PACED_WARM_UP_ROUNDS, () => paced(100, encrypted));
   const smime = await inRounds(ROUNDS, () => paced(100, encrypted));
   const p99 = (what: string, rounds: (readonly number[])[]): BenchRow =>
     figureOf(

@@ -8,6 +8,7 @@ import { turnOf } from './processor-time.ts';
 import { ROUNDS, scaled } from './scale.ts';
 
 const MAILS = scaled(1000);
+const WARM_UP_ROUNDS = 2;
 
 export async function bench(): Promise<BenchRow[]> {
   await using sink = await countingSink();
@@ -26,7 +27,7 @@ export async function bench(): Promise<BenchRow[]> {
       Haraka: side(haraka.port),
       Postfix: side(postfix.port),
     };
-    if (id === 'P1') await alternate(1, sides); // Warms up.
+    await alternate(WARM_UP_ROUNDS, sides);
     const rounds = await alternate(ROUNDS, sides);
     for (const name of ['Haraka', 'Postfix'] as const)
       rows.push(

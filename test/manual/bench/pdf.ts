@@ -22,7 +22,7 @@ const PASSWORD = 'Anker-Wolke-42';
 const MAILS = scaled(120);
 const ROUND_MS = scaled(1500);
 /** Lets the JIT compiler finish, as it would on a gateway that runs for months. */
-const WARM_UP_ROUNDS = 2;
+const WARM_UP_ROUNDS = 8;
 
 const SENTENCES =
   'The values are within the normal range; we would like to see you again in six weeks.\r\n'.repeat(6);
