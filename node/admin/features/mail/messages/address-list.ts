@@ -3,7 +3,7 @@
  * search for part of an address reads this list and then the posting lists of the addresses that it has found.
  */
 
-import type { Store } from './trace-postings.ts';
+import { NO_VALUE, type Store } from './trace-postings.ts';
 import { termOf, termPrefix } from './trace-terms.ts';
 
 const PREFIX = 'address!';
@@ -47,6 +47,6 @@ export async function forgetUnused(store: Store, keys: Iterable<string>): Promis
       (await isKnownTerm(store, termOf('to', address))) || isKnownTerm(store, termOf('from', address));
     if (await isUsed()) continue;
     await store.del(key);
-    if (await isUsed()) await store.put(key, ''); // A message was indexed in between.
+    if (await isUsed()) await store.put(key, NO_VALUE); // A message was indexed in between.
   }
 }

@@ -32,7 +32,7 @@ import { canFindRejections } from './rejections.ts';
 import { countRuleHits, type RuleHitCount } from './rule-hits.ts';
 import { traceBatches } from './trace-batches.ts';
 import { withRecords } from './trace-parts.ts';
-import { directionOf, type Store } from './trace-postings.ts';
+import { directionOf, NO_VALUE, type Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS, type TraceRecord, withCopyZones } from './trace-records.ts';
 import { searchTraces, type TraceMatches, type TraceSearch } from './trace-search.ts';
 import { termPrefix } from './trace-terms.ts';
@@ -284,7 +284,7 @@ async function ingest(store: Store, folder: string, isOurs: IsOurs, closing: Abo
 async function writeAll(store: Store, writes: readonly Write[]): Promise<void> {
   const batch = store.batch();
   for (const write of writes) {
-    if (write.type === 'put') batch.put(write.key, write.value);
+    if (write.type === 'put') batch.put(write.key, write.value || NO_VALUE);
     else batch.del(write.key);
   }
   await batch.write();

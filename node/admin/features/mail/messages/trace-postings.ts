@@ -8,6 +8,12 @@ import type { ClassicLevel } from 'classic-level';
 
 export type Store = ClassicLevel<string, string>;
 
+/**
+ * Stored in place of an empty value. classic-level 3.0.0 never frees its copy of one (`DisposeSliceBuffer` in
+ * binding.cc), which would leak about 600 bytes per message.
+ */
+export const NO_VALUE = '-';
+
 export interface Postings {
   /** The first moment beyond `bound`, or null. Bounds must not move backwards. */
   beyond(bound: string): Promise<string | null>;

@@ -5,6 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
+import { ClassicLevel } from 'classic-level';
 import pino from 'pino';
 import { buildTrace, spoolIdOfTimeKey } from '#node/admin/features/mail/messages/build-trace.ts';
 import { openTraceIndex, type TraceIndex } from '#node/admin/features/mail/messages/trace-index.ts';
@@ -62,6 +63,20 @@ describe('the trace index', () => {
     const [known] = await index.parts([spoolId]);
     return known ? buildTrace(spoolId, known.parts) : null;
   };
+
+  it('stores no empty value, because classic-level leaks memory for each', async () => {
+    assert.ok((await found({})).length > 0);
+    await index.close();
+    const store = new ClassicLevel(join(layout.web, 'trace-index'));
+    const entries = await store.iterator().all();
+    await store.close();
+    index = await open();
+    assert.ok(entries.some(([key]) => key.startsWith('term!')));
+    assert.deepEqual(
+      entries.filter(([, value]) => value === ''),
+      [],
+    );
+  });
 
   it('lists messages newest first, a page at a time', async () => {
     assert.deepEqual(await found({}), [WAITING_ID, HELD_ID, MAIL_ID]);
