@@ -37,7 +37,8 @@ export async function publishedVersions(
   name: string,
 ): Promise<{ versions: string[]; latest: string }> {
   const output = await npm(sources, 'view', name, 'versions', 'dist-tags', '--json');
-  const [view] = [JSON.parse(output || '{}')].flat();
+  const parsed = JSON.parse(output || '{}');
+  const view = Array.isArray(parsed) ? parsed[0] : parsed;
   const latest = view?.['dist-tags']?.latest;
   if (!latest) throw new Error('the registry lists no release');
   return { versions: [view.versions].flat(), latest };

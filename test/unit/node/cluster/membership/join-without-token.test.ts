@@ -37,14 +37,32 @@ it('is rejected with the reason before it is admitted, and can reuse its join to
   const wanted = { role: 'gateway', by: 'operator/admin', reason: 'a test', atMs } as const;
   const token = readToken((await issueToken(quorum, 'a'.repeat(64), wanted)).text)!;
   const ports = {
-    ...{ quorum, ledger, administration: null, gateways: new GatewaysProjection(), nowMs: () => atMs },
-    ...{ file: { engine: 'external' }, keys: {} },
+    quorum,
+    ledger,
+    administration: null,
+    gateways: new GatewaysProjection(),
+    nowMs: () => atMs,
+    file: { engine: 'external' },
+    keys: {},
   } as unknown as AdmissionPorts;
   const ask = (more: object) => {
     const request = {
-      ...{ v: 1, tokenId: token.id, secret: token.secret, witness: false, node: 'gateway-2', name: 'gw-2' },
-      ...{ version: RELEASE, atMs, publicKey: 'a2V5', nodeKey: text(32), publicKeys: {}, site: '' },
-      ...{ peerAddress: 'gw-2:1', etcdClient: 'https://gw-2:2', etcdPeer: 'https://gw-2:3', reads: 1000 },
+      v: 1,
+      tokenId: token.id,
+      secret: token.secret,
+      witness: false,
+      node: 'gateway-2',
+      name: 'gw-2',
+      version: RELEASE,
+      atMs,
+      publicKey: 'a2V5',
+      nodeKey: text(32),
+      publicKeys: {},
+      site: '',
+      peerAddress: 'gw-2:1',
+      etcdClient: 'https://gw-2:2',
+      etcdPeer: 'https://gw-2:3',
+      reads: 1000,
     };
     return admitMember(ports, joinRequestSchema.parse({ ...request, ...more }));
   };
