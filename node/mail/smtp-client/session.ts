@@ -9,7 +9,8 @@
 
 import { createHmac } from 'node:crypto';
 import { isIP, type Socket } from 'node:net';
-import { type ConnectionOptions, connect, TLSSocket } from 'node:tls';
+import { type ConnectionOptions, TLSSocket } from 'node:tls';
+import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { withoutNodeAdvice } from '#node/platform/fetch/trust-options.ts';
 import { type ReplyReader, replyReader } from './reply-reader.ts';
 import { HANDSHAKE_FAILED, LOOP_TEXT, LOOPS_BACK, SessionError } from './session-error.ts';
@@ -163,7 +164,7 @@ function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionO
     let secured: TLSSocket | undefined;
     try {
       const servername = isIP(hostname) ? {} : { servername: hostname };
-      secured = connect({ socket, host: hostname, ...servername, ...tlsOptions });
+      secured = connectTls({ socket, host: hostname, ...servername, ...tlsOptions });
     } catch (error) {
       fail(new SessionError('tls', `${HANDSHAKE_FAILED}: ${(error as Error).message}`));
       return;

@@ -5,10 +5,11 @@
  * results.
  */
 import { type BlockList, connect, type Socket } from 'node:net';
-import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
+import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { Client, type MessageParser, PagedResultsControl, SearchReference, SearchResponse } from 'ldapts';
 import { assertPublicLiteral, guardedLookup } from './address-guard.ts';
 import { NoResponse } from './bounded.ts';
+import { connectTls } from './connect-tls.ts';
 import { describeLdapError, withoutAnswer } from './ldap-result.ts';
 import type { DirectoryServer } from './port.ts';
 import { tlsOptions, withoutNodeAdvice } from './trust-options.ts';

@@ -7,11 +7,12 @@
 import { once } from 'node:events';
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
+import type { Duplex } from 'node:stream';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { readPasswordFile } from '#node/platform/config/read-text-file.ts';
-import { forFirstRequest } from '#node/platform/http/fresh-socket.ts';
+import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { NoResponse } from './bounded.ts';
+import { connectTls } from './connect-tls.ts';
 import type { ProxyChoice } from './proxy-guard.ts';
 import { type TlsTrust, tlsOptions } from './trust-options.ts';
 
@@ -66,7 +67,7 @@ export async function connectToProxy({ proxy, trust, silenceMs, signal }: ProxyO
 }
 
 /** Resolves with a tunnel to the server of `url`, ready for the TLS handshake. */
-export async function openTunnel(url: URL, options: ProxyOptions): Promise<Socket> {
+export async function openTunnel(url: URL, options: ProxyOptions): Promise<Duplex> {
   const socket = await connectToProxy(options);
   const target = `${url.hostname}:${url.port || 443}`;
   try {
@@ -74,15 +75,16 @@ export async function openTunnel(url: URL, options: ProxyOptions): Promise<Socke
       method: 'CONNECT',
       path: target,
       headers: { ...options.headers, host: target, connection: 'keep-alive' },
-      createConnection: () => forFirstRequest(socket),
+      createConnection: () => httpClientStream(socket),
       signal: options.signal,
     });
     const onTimeout = (): void => void socket.destroy(new NoResponse(options.silenceMs));
     socket.once('timeout', onTimeout);
-    const [response] = (await once(request.end(), 'connect')) as [IncomingMessage];
+    const [response, tunnel] = (await once(request.end(), 'connect')) as [IncomingMessage, Duplex];
     const status = response.statusCode ?? 0;
-    if (status >= 200 && status < 300) return socket.off('timeout', onTimeout).setTimeout(0);
-    throw refusalOf(url, status, options);
+    if (status < 200 || status >= 300) throw refusalOf(url, status, options);
+    socket.off('timeout', onTimeout).setTimeout(0);
+    return tunnel;
   } catch (error) {
     socket.destroy();
     if (error instanceof ProxyError || error instanceof NoResponse) throw error;

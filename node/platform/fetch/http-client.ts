@@ -7,13 +7,13 @@
 
 import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { connect, type Socket } from 'node:net';
-import { connect as connectTls } from 'node:tls';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { readCaFile } from '#node/platform/config/read-text-file.ts';
-import { forFirstRequest } from '#node/platform/http/fresh-socket.ts';
+import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { assertAllowedLiteral, filteredLookup, type MayConnect, Refused } from './address-guard.ts';
 import { NoResponse } from './bounded.ts';
+import { connectTls } from './connect-tls.ts';
 import { addressesByHttps, DNS_MESSAGE } from './dns-over-https.ts';
 import { connectToProxy, isFromProxy, openTunnel, proxyCredentials, refusalOf } from './forward-proxy.ts';
 import type { ExchangeRequest, Redirects } from './port.ts';
@@ -189,7 +189,7 @@ function sendOn(socket: Socket, options: HttpRequest, origin = ''): Promise<Inco
       method,
       path: `${origin}${url.pathname}${url.search}`,
       headers: { host: url.host, accept: '*/*', ...headers, ...USER_AGENT },
-      createConnection: () => forFirstRequest(socket),
+      createConnection: () => httpClientStream(socket),
       signal,
     });
     request.on('response', (arrived) => {

@@ -10,6 +10,7 @@ import {
   type DetailedPeerCertificate,
   getCACertificates,
   type SecureContextOptions,
+  type TLSSocket,
 } from 'node:tls';
 import { publishedTlsRoots, type TlsRoot } from '#node/platform/levels/tls-roots.ts';
 import { findAnchors } from './server-chain.ts';
@@ -74,12 +75,16 @@ function parseCas(files: readonly string[]): X509Certificate[] {
 }
 
 /** Requires a path of valid signatures to a CA that is not distrusted for this certificate. */
-function checkRoot(peer: DetailedPeerCertificate, trusted: () => X509Certificate[]): Error | undefined {
+function checkRoot(
+  peer: DetailedPeerCertificate,
+  socket: TLSSocket | undefined,
+  trusted: () => X509Certificate[],
+): Error | undefined {
   if (!publishedTlsRoots()?.some((root) => root.isDistrusted || root.distrustAfter !== null))
     return undefined;
   try {
     const leaf = new X509Certificate(peer.raw);
-    if (findAnchors(peer, trusted()).some((ca) => !isDistrustedFor(leaf, ca))) return undefined;
+    if (findAnchors(peer, socket, trusted()).some((ca) => !isDistrustedFor(leaf, ca))) return undefined;
   } catch (error) {
     return error as Error; // The server sent a certificate with an unreadable key.
   }
@@ -90,7 +95,8 @@ function checkRoot(peer: DetailedPeerCertificate, trusted: () => X509Certificate
 
 /**
  * Returns a function that gives the options for verifying a server against the current roots and `extraCas` (PEM). They
- * are built on first use and after each change, which takes about 30 ms.
+ * are built on first use and after each change, which takes about 30 ms. Pass them to `connectTls`: with `tls.connect`,
+ * a valid chain that is out of order may be rejected.
  */
 export function publicTlsOptions(
   extraCas: readonly string[],
@@ -113,8 +119,8 @@ export function publicTlsOptions(
     const trusted = (): X509Certificate[] => (parsed ??= parseCas(cas));
     options = {
       secureContext: createSecureContext({ ...context, ca: [...rejected, ...cas] }),
-      checkServerIdentity: (host, peer) =>
-        checkServerIdentity(host, peer) ?? checkRoot(peer as DetailedPeerCertificate, trusted),
+      checkServerIdentity: (host, peer, socket?: TLSSocket) =>
+        checkServerIdentity(host, peer) ?? checkRoot(peer as DetailedPeerCertificate, socket, trusted),
     };
     builtFor = roots;
     return options;

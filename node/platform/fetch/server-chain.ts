@@ -1,17 +1,8 @@
 /** Finds the trusted CAs behind a TLS server's certificate. Node.js does not reveal the path that OpenSSL verified. */
 import { X509Certificate } from 'node:crypto';
-import { type DetailedPeerCertificate, TLSSocket } from 'node:tls';
+import type { DetailedPeerCertificate, TLSSocket } from 'node:tls';
 
 const CERTIFICATES_MAX = 16; // Each may be verified against all others.
-
-// `checkServerIdentity` receives the result of this method, but not the socket.
-const sockets = new WeakMap<object, TLSSocket>();
-const { getPeerCertificate } = TLSSocket.prototype;
-TLSSocket.prototype.getPeerCertificate = function (this: TLSSocket, detailed?: boolean) {
-  const peer = getPeerCertificate.call(this, detailed);
-  if (peer) sockets.set(peer, this);
-  return peer as DetailedPeerCertificate;
-};
 
 interface Link {
   readonly raw: Buffer;
@@ -44,10 +35,11 @@ function followSignatures(first: Link, trusted: readonly X509Certificate[]): X50
 /** Node.js links `peer` by name alone, and drops certificates that were sent out of order. The socket has them all. */
 export function findAnchors(
   peer: DetailedPeerCertificate,
+  socket: TLSSocket | undefined,
   trusted: readonly X509Certificate[],
 ): X509Certificate[] {
   const anchors = followSignatures(peer, trusted);
   if (anchors.length > 0) return anchors;
-  const sent = sockets.get(peer)?.getPeerX509Certificate();
+  const sent = socket?.getPeerX509Certificate();
   return sent ? followSignatures(sent, trusted) : [];
 }

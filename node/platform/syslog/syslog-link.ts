@@ -115,12 +115,12 @@ function explained(error: NodeJS.ErrnoException): Error {
 }
 
 async function secureSocket(host: string, port: number, { logs }: Sender): Promise<Socket> {
-  const tls = await import('node:tls');
+  const { connectTls } = await import('#node/platform/fetch/connect-tls.ts');
   const { publicTlsOptions } = await import('#node/platform/fetch/public-cas.ts');
   const files = [logs.tlsCaFile, logs.tlsCertificate, logs.tlsKey];
   const [ca, cert, key] = await Promise.all(files.map((file) => file && readFile(file)));
   const context = { cert, key, minVersion: 'TLSv1.2' } as const;
-  return tls.connect({
+  return connectTls({
     host,
     port,
     ...(ca ? { ...context, ca } : publicTlsOptions([], context)()),

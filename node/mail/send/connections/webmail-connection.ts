@@ -11,7 +11,7 @@ import type { WebmailTls } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult, resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Dialled } from '#node/mail/smtp-client/dial-host.ts';
 import { DELIVERY_BYTES_MAX } from '#node/partners/webmail/protocol/delivery.ts';
-import { forFirstRequest } from '#node/platform/http/fresh-socket.ts';
+import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { OUTDATED_SERVER } from '#node/storage/queue/webmail-state.ts';
 import { securedSocket } from '../webmail/webmail-tls.ts';
 import { type Connection, ConnectionError, type ConnectionSettings } from './connection.ts';
@@ -41,7 +41,7 @@ export async function openWebmailConnection(
     throw new ConnectionError(localResult('later', '4.7.5', `webmail server: ${error.message}`), true, '');
   });
   const agent = new Agent({ keepAlive: true, maxSockets: 1 });
-  agent.createConnection = () => forFirstRequest(socket);
+  agent.createConnection = () => httpClientStream(socket);
   socket.on('error', () => {}); // The close that follows fails any request in progress.
   let sent = 0;
 

@@ -12,7 +12,7 @@ import { pipeline } from 'node:stream/promises';
 import type { TLSSocket } from 'node:tls';
 import type { ZodType } from 'zod';
 import { TIME_HEADER } from '#node/partners/webmail/protocol/gateway-time.ts';
-import { forFirstRequest } from '#node/platform/http/fresh-socket.ts';
+import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import type { WebmailProblem, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { securedSocket, WrongServerError } from './webmail-tls.ts';
 
@@ -67,7 +67,7 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
   let isClosed = false;
   agent.createConnection = (_options, callback) => {
     connected(route, dial).then(
-      (socket) => callback?.(null, forFirstRequest(socket)),
+      (socket) => callback?.(null, httpClientStream(socket)),
       (error: Error) => callback?.(error, undefined as never),
     );
     return undefined;

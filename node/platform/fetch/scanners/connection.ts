@@ -1,7 +1,8 @@
 /** A connection to a scanner, which may respond before it has read the whole request. */
 import { connect, type Socket } from 'node:net';
-import { type ConnectionOptions, connect as connectTls } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import { type Scanner, scannerAddress } from '#node/platform/config/scan-settings.ts';
+import { connectTls } from '../connect-tls.ts';
 
 const LINE_BYTES_MAX = 16 * 1024;
 

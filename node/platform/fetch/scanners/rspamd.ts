@@ -6,7 +6,7 @@ import { isIP, type Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { z } from 'zod';
 import type { Scanner } from '#node/platform/config/scan-settings.ts';
-import { forFirstRequest } from '#node/platform/http/fresh-socket.ts';
+import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { verdictFor } from './findings.ts';
 import type { ScanEnvelope, ScanRequest, ScanResponse, ScanVerdict } from './port.ts';
 
@@ -39,7 +39,7 @@ export async function scanWithRspamd(
   const path = `${url.pathname.replace(/\/(?:checkv2)?$/, '')}/checkv2`;
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const outgoing = request(
-      { method: 'POST', path, headers, createConnection: () => forFirstRequest(socket) },
+      { method: 'POST', path, headers, createConnection: () => httpClientStream(socket) },
       resolve,
     );
     pipeline(body, outgoing.on('error', reject)).catch(reject);

@@ -8,9 +8,10 @@ import type { AddressInfo } from 'node:net';
 import { BlockList } from 'node:net';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
-import { type ConnectionOptions, connect, getCACertificates } from 'node:tls';
+import { type ConnectionOptions, getCACertificates } from 'node:tls';
 import { tlsLevels } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
+import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { withDirectory } from '#node/platform/fetch/directory-connection.ts';
 import { sendHttp } from '#node/platform/fetch/http-client.ts';
 import { publicCas } from '#node/platform/fetch/public-cas.ts';
@@ -35,7 +36,12 @@ before(async () => {
     stdio: 'pipe',
   });
   const { cert, key } = ca.issue([host], { use: 'serverAuth' });
-  server = createServer({ cert: cert + cross, key }, (_, response) => response.end()).listen(0, '127.0.0.1');
+  // Like many servers, it sends its chain out of order.
+  const [leaf = '', issuing = ''] = cert.split(/(?=-----BEGIN)/);
+  server = createServer({ cert: leaf + cross + issuing, key }, (_, response) => response.end()).listen(
+    0,
+    '127.0.0.1',
+  );
   server.on('clientError', (_, socket) => socket.end(LDAP_BIND_SUCCESS));
   await once(server, 'listening');
   ({ port } = server.address() as AddressInfo);
@@ -51,7 +57,7 @@ const LDAP_BIND_SUCCESS = Buffer.from('300c02010261070a010004000400', 'hex');
 const publish = (content: TlsRoot[] | string): void => publishTlsRoots(ca.folder, content);
 
 async function handshake(options: ConnectionOptions): Promise<void> {
-  const socket = connect({ host, port, ...options });
+  const socket = connectTls({ host, port, ...options });
   await once(socket, 'secureConnect');
   socket.destroy();
 }
