@@ -10,7 +10,7 @@ export interface RetryingClient<Method extends string> {
   close(): void;
 }
 
-/** After the time limit, calls reject with the error that `unavailable` creates. */
+/** After the time limit or `close`, calls reject with the error that `unavailable` creates. */
 export function retryingClient<Method extends string>(
   socketPath: string,
   waitMs: number,
@@ -22,6 +22,7 @@ export function retryingClient<Method extends string>(
     async call<T>(method: Method, request: unknown): Promise<T> {
       const untilMs = performance.now() + waitMs;
       for (;;) {
+        if (closed) throw unavailable('the client is closed');
         try {
           return await ipc.call<T>(method, request);
         } catch (error) {

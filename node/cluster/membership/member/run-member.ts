@@ -170,6 +170,8 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
       onMembers = () => {};
       stop.abort();
       clearInterval(pollTimer);
+      // `keys` needs the ledger to answer, so waiting for a pending call would block both until it timed out.
+      keys.close();
       await jobs?.close();
       // Without a majority, pending calls get no response and would delay the shutdown.
       if (!log.status().writable) quorum.close();
@@ -179,7 +181,6 @@ export async function runMember(start: MemberStart): Promise<OpenedLedger> {
       await settled;
       quorum.close();
       client.close();
-      keys.close();
     },
   };
 
