@@ -84,6 +84,8 @@ export async function openTunnel(url: URL, options: ProxyOptions): Promise<Duple
     const status = response.statusCode ?? 0;
     if (status < 200 || status >= 300) throw refusalOf(url, status, options);
     socket.off('timeout', onTimeout).setTimeout(0);
+    // A stream that closed at the end of its data would destroy the TLS socket on it, along with what is still unread.
+    if (tunnel !== socket) tunnel.allowHalfOpen = true;
     return tunnel;
   } catch (error) {
     socket.destroy();

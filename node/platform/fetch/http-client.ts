@@ -194,10 +194,16 @@ function sendOn(socket: Socket, options: HttpRequest, origin = ''): Promise<Inco
     });
     request.on('response', (arrived) => {
       response = arrived;
+      arrived.once('close', () => socket.destroy()); // After an early response, the upload may never finish.
       resolve(arrived);
     });
     socket.setTimeout(silenceMs, () => (response ?? request).destroy(new NoResponse(silenceMs)));
-    request.on('error', reject).end(body);
+    request.on('error', (error) => {
+      // Node.js would end a body of unknown length as if it were complete.
+      if (response && !response.complete) response.destroy(error);
+      reject(error);
+    });
+    request.end(body);
     request.on('close', () => reject(new Error('the connection ended without a response')));
   }).catch((error: Error) => {
     socket.destroy();

@@ -11,20 +11,29 @@ import { TLSSocket } from 'node:tls';
 
 type Callback = (error?: Error | null) => void;
 
+/** Waits until the event loop has read whatever the kernel has received by now. */
+function afterNextPoll(callback: () => void): void {
+  setImmediate(() => setImmediate(callback));
+}
+
 /** Also has the socket methods that request timeouts and keep-alive agents call. */
 class SocketStream extends Duplex {
   readonly #socket: Socket;
+  #isIdle = false;
 
   constructor(socket: Socket) {
     super({ allowHalfOpen: false });
     this.#socket = socket;
     socket.on('data', (chunk: Buffer) => {
-      if (!this.push(chunk)) socket.pause();
+      // A stray response must not be taken for the answer to the next request (RFC 9112 §9.2).
+      if (this.#isIdle) this.destroy();
+      else if (!this.push(chunk)) socket.pause();
     });
+    socket.on('error', (error) => this.destroy(error)); // A TLS alert does not set `errored`.
     socket.on('timeout', () => this.emit('timeout'));
     finished(socket, { writable: false }, (error) => {
-      if (error) {
-        this.destroy(error.code === 'ERR_STREAM_PREMATURE_CLOSE' ? undefined : error);
+      if (error || socket.errored) {
+        this.destroy(socket.errored ?? undefined);
       } else {
         this.push(null);
         this.read(0); // Emits 'end' even if the connection is idle.
@@ -36,9 +45,21 @@ class SocketStream extends Duplex {
     this.#socket.resume();
   }
 
-  override _write(chunk: Buffer, _encoding: BufferEncoding, callback: Callback): void {
+  override _writev(writes: { chunk: Buffer }[], callback: Callback): void {
+    if (this.#isIdle) {
+      afterNextPoll(() => {
+        this.#isIdle = false;
+        if (this.destroyed) callback();
+        else this._writev(writes, callback);
+      });
+      return;
+    }
     // A failed handshake cancels the write, but only the socket's error names the cause.
-    this.#socket.write(chunk, (error) => callback(error && (this.#socket.errored ?? error)));
+    const onWritten: Callback = (error) => callback(error && (this.#socket.errored ?? error));
+    this.#socket.cork();
+    for (const write of writes)
+      this.#socket.write(write.chunk, write === writes.at(-1) ? onWritten : undefined);
+    this.#socket.uncork();
   }
 
   /** The client is done with the connection, so this does not wait for the server to close its side. */
@@ -71,7 +92,9 @@ class SocketStream extends Duplex {
     return this;
   }
 
+  /** An agent calls this when it keeps the connection for reuse. */
   unref(): this {
+    this.#isIdle = true;
     this.#socket.unref();
     return this;
   }

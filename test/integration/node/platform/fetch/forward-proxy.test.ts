@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { buffer, text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
+import { setTimeout as wait } from 'node:timers/promises';
 import { createServer as createTlsServer } from 'node:tls';
 import { decode, encode } from 'dns-packet';
 import { s3Store } from '#node/admin/backup/stores/s3-store.ts';
@@ -16,7 +17,7 @@ import { loadSettings } from '#node/platform/config/load-settings.ts';
 import type { ProxySettings } from '#node/platform/config/proxy-settings.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { guardedExchange, guardedGet } from '#node/platform/fetch/guarded-request.ts';
-import type { HttpSettings } from '#node/platform/fetch/http-client.ts';
+import { type HttpSettings, sendHttp } from '#node/platform/fetch/http-client.ts';
 import type { FetchResult } from '#node/platform/fetch/port.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { privateCa } from '../../../../support/node/platform/fetch/private-ca.ts';
@@ -53,6 +54,7 @@ const answer: RequestListener = async (request, response) => {
   if (searchParams.has('to')) response.writeHead(302, { location: searchParams.get('to') ?? '' }).end();
   else if (pathname === '/dns-query') response.end(dnsResponse(await buffer(request)));
   else if (pathname === '/bucket') response.end('<ListBucketResult></ListBucketResult>');
+  else if (pathname === '/large') response.end(Buffer.alloc(1_000_000));
   else if (pathname === '/crl')
     response.writeHead(200, { 'cache-control': 'max-age=9999' }).end(`${++crlNumber}`);
   else response.end(`${request.method} ${await text(request)}`.trim());
@@ -62,6 +64,19 @@ async function listen(server: Server): Promise<number> {
   servers.push(server);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return (server.address() as AddressInfo).port;
+}
+
+/** Squid behind a TLS terminator. */
+function tlsProxy(): Promise<number> {
+  return listen(
+    createTlsServer(tls.server, (client) => {
+      const onward = connect(Number(new URL(proxy.proxy.url).port), '127.0.0.1');
+      client
+        .on('error', () => onward.destroy())
+        .pipe(onward.on('error', () => client.destroy()))
+        .pipe(client);
+    }),
+  );
 }
 
 before(async () => {
@@ -129,17 +144,27 @@ describe('a request through the proxy', () => {
   });
 
   it('reaches a proxy that uses TLS', async () => {
-    const port = await listen(
-      createTlsServer(tls.server, (client) => {
-        const onward = connect(Number(new URL(proxy.proxy.url).port), '127.0.0.1');
-        client
-          .on('error', () => onward.destroy())
-          .pipe(onward.on('error', () => client.destroy()))
-          .pipe(client);
-      }),
-    );
+    const port = await tlsProxy();
     for (const url of bothUrls('www.partner.test'))
       assert.equal(said(await get(url, through({ url: `https://127.0.0.1:${port}` }))), 'GET');
+  });
+
+  it('delivers a whole download to a slow reader through a proxy that uses TLS', async () => {
+    const request = {
+      url: new URL(`https://www.partner.test:${secure}/large`),
+      method: 'GET',
+      headers: {},
+      redirects: 'none',
+      silenceMs: 60_000,
+      signal: AbortSignal.timeout(60_000),
+    } as const;
+    const settings = through({ url: `https://127.0.0.1:${await tlsProxy()}` });
+    let size = 0;
+    for await (const chunk of await sendHttp(request, { ...settings, may: () => true })) {
+      size += chunk.length;
+      await wait(10);
+    }
+    assert.equal(size, 1_000_000);
   });
 
   it('lists an S3 store', async () => {

@@ -103,3 +103,25 @@ it("fails with the socket's error, even if that preceded the request", async (t)
   await assert.rejects(once(request({ agent }).end(), 'response'), /unplugged/);
   await assert.rejects(once(request({ agent }).end(), 'response'), /unplugged/);
 });
+
+it('does not take a stray response for the answer to the next request', async (t) => {
+  const { server, agent } = await openConnection(t, (_, response) => response.end());
+  const received = once(server, 'request');
+  const [response] = await once(request({ agent }).end(), 'response');
+  await buffer(response);
+  await setImmediate();
+  const [incoming] = await received;
+  incoming.socket.write('HTTP/1.1 204 No Content\r\n\r\n');
+  await assert.rejects(once(request({ agent }).end(), 'response'), { code: 'ECONNRESET' });
+});
+
+it('reports the alert of a server that requires a client certificate', async (t) => {
+  const server = createServer({ cert, key, requestCert: true }).listen(0, '127.0.0.1');
+  t.after(() => server.close());
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  const socket = connect({ host: '127.0.0.1', port, servername: 'localhost', ca: ca.root });
+  await once(socket, 'connect');
+  const outgoing = request({ createConnection: () => httpClientStream(socket) });
+  await assert.rejects(once(outgoing, 'response'), /certificate required/);
+});
