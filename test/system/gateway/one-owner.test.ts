@@ -165,10 +165,7 @@ describe('a data folder with a running gateway', () => {
   it('does not mistake a socket path that is too long for another owner', () => {
     const { status, stdout, stderr } = sealgate('start', '--data', join(gateway.folder, 'long'.repeat(25)));
     assert.equal(status, 2);
-    assert.match(
-      stdout + stderr,
-      /start\.sock is longer than 108 bytes\. Use a data folder with a shorter path/,
-    );
+    assert.match(stdout + stderr, /\.sock is longer than 108 bytes\. Use a data folder with a shorter path/);
   });
 
   it('starts again after a kill, even while old processes are exiting or a process ID has been reused', async () => {
