@@ -130,7 +130,8 @@ export function publicRootsService(deps: PublicRootsDeps) {
     const shipped = await shippedUpdate(models, purpose);
     if (!shipped) return;
     const command = { type: 'UpdatePublicRoots', ...shipped, force: true } as const;
-    await perform(deps, publicRootsDecider, ROOT_STREAMS[purpose], command, metaForStep(by, 'snapshot'));
+    const meta = { ...metaForStep(by, 'snapshot'), reason: 'list included with Sealgate' };
+    await perform(deps, publicRootsDecider, ROOT_STREAMS[purpose], command, meta);
   }
 
   async function execute(
