@@ -102,7 +102,11 @@ export function serveSubmissions(
     const isStandby = wanted === 'standby';
     const hasRequests = (): boolean =>
       wanted !== undefined && requests.hasNew(isStandby) && !reply.raw.destroyed;
-    if (cursor === currentCursor() && !hasRequests()) await waitForChange(cursor, reply);
+    if (cursor === currentCursor() && !hasRequests()) {
+      await waitForChange(cursor, reply);
+      // The gateway may have failed or lost its majority meanwhile, so requests wait for the next poll.
+      return pollResponse();
+    }
     if (isStandby && hasRequests()) await wait(STANDBY_MS);
     return { ...pollResponse(), ...(hasRequests() && { requests: requests.take(isStandby) }) };
   });

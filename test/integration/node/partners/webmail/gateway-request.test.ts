@@ -1,13 +1,17 @@
 /** A webmail page's request reaches a gateway, and only that page can read the response. */
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import { z } from 'zod';
 import { handleRequest, serveRequests } from '#node/mail/protect/webmail/serve-requests.ts';
 import { callGateway, UNKNOWN_ACCOUNT } from '#node/partners/webmail/protocol/gateway-request.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import { boxPrivateKey, newBoxKey, openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { until } from '../../../../support/gateway/until.ts';
-import { testCourier, testServer } from '../../../../support/node/partners/webmail/link-stage.ts';
+import {
+  settingsNamed,
+  testCourier,
+  testServer,
+} from '../../../../support/node/partners/webmail/link-stage.ts';
 
 const SHOUT = { name: 'shout', params: z.string().max(20), result: z.string() };
 const WHO = { name: 'who', params: z.string(), result: z.object({ name: z.string() }) };
@@ -40,7 +44,7 @@ it('relays requests and responses in encrypted form, and reports a failed or unk
   assert.deepEqual(gateway.posts(), []);
 });
 
-it('gives a request to a gateway without a majority only if no other takes it or knows the account', async (t) => {
+async function serverForGateways(t: TestContext) {
   const server = await testServer();
   const { privateKey, publicKey } = newBoxKey();
   const keys = { openSealedKey: async ({ box }) => openWithPrivateKey(boxPrivateKey(privateKey), box) };
@@ -48,7 +52,7 @@ it('gives a request to a gateway without a majority only if no other takes it or
   const parent = { call: (_method, params) => server.requests.relay(params) };
   const call = async (unknownTo = '') =>
     (await callGateway(parent, { spoolKey: publicKey.toString('base64url') }, WHO, unknownTo))?.name;
-  async function connect(name: string, isStandby: boolean): Promise<void> {
+  async function connect(name: string, isStandby: boolean) {
     const gateway = await testCourier(undefined, name, isStandby);
     const stop = serveRequests({ layout: gateway.layout, keys, log: processLog('test') }, [
       handleRequest(WHO, async (unknownTo) => ({ name, ...(unknownTo === name && UNKNOWN_ACCOUNT) })),
@@ -60,9 +64,25 @@ it('gives a request to a gateway without a majority only if no other takes it or
       60_000,
       () => `${name} did not connect`,
     );
+    return {
+      loseMajority: () =>
+        gateway.courier.update({ v: 1, servers: [route], settings: settingsNamed(), isStandby: true }),
+    };
   }
   t.after(() => server.remove());
+  return { connect, call };
+}
 
+it('passes over a gateway that has lost its majority during a poll', async (t) => {
+  const { connect, call } = await serverForGateways(t);
+  const first = await connect('cut off', false);
+  await connect('healthy', false);
+  first.loseMajority();
+  assert.equal(await call(), 'healthy');
+});
+
+it('gives a request to a gateway without a majority only if no other takes it or knows the account', async (t) => {
+  const { connect, call } = await serverForGateways(t);
   await connect('cut off', true);
   assert.equal(await call(), 'cut off');
   await connect('healthy', false);
