@@ -6,6 +6,7 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { allowedRanges } from './address-guard.ts';
+import { connectTls } from './connect-tls.ts';
 import { changeDirectory, getFromDirectory, searchDirectory } from './directory.ts';
 import { queryDns, querySystemTxt, TXT } from './dns-query.ts';
 import { dnsRecords } from './dns-records.ts';
@@ -171,7 +172,9 @@ async function startScanners({ scan, fetch }: Settings) {
   if (scan.scanners.length === 0) return null;
   const { serveScanners } = await import('./scanners/scanners.ts');
   const also = fetch.tlsCaFile === undefined ? [] : [readFileSync(fetch.tlsCaFile, 'utf8')];
-  const { calls, check } = serveScanners(scan.scanners, (host) => tlsOptions(host, { also }));
+  const { calls, check } = serveScanners(scan.scanners, (host, port) =>
+    connectTls({ port, ...tlsOptions(host, { also }) }),
+  );
   check();
   return { calls, timer: setInterval(check, SCANNER_CHECK_MS) };
 }

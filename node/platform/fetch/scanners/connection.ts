@@ -1,20 +1,16 @@
 /** A connection to a scanner, which may respond before it has read the whole request. */
 import { connect, type Socket } from 'node:net';
-import type { ConnectionOptions } from 'node:tls';
 import { type Scanner, scannerAddress } from '#node/platform/config/scan-settings.ts';
-import { connectTls } from '../connect-tls.ts';
 
 const LINE_BYTES_MAX = 16 * 1024;
 
-export type TlsOptionsFor = (host: string) => ConnectionOptions;
+export type TlsConnector = (host: string, port: number) => Socket;
 
-export function connectTo(scanner: Scanner, tlsOptionsFor: TlsOptionsFor): Socket {
+export function connectTo(scanner: Scanner, connectTls: TlsConnector): Socket {
   const address = scannerAddress(scanner);
   if (address === null) throw new Error('invalid address');
   const socket =
-    'isTls' in address && address.isTls
-      ? connectTls({ port: address.port, ...tlsOptionsFor(address.host) })
-      : connect(address);
+    'isTls' in address && address.isTls ? connectTls(address.host, address.port) : connect(address);
   socket.setNoDelay();
   socket.setTimeout(scanner.timeoutMs, () =>
     socket.destroy(new Error(`no response for ${scanner.timeoutMs / 1000} s`)),

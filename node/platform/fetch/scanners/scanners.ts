@@ -9,7 +9,7 @@ import { PassThrough } from 'node:stream';
 import { z } from 'zod';
 import { type Scanner, scannerName } from '#node/platform/config/scan-settings.ts';
 import { clamdSignatureTime, scanWithClamd } from './clamd.ts';
-import { connectTo, type TlsOptionsFor } from './connection.ts';
+import { connectTo, type TlsConnector } from './connection.ts';
 import { printable } from './findings.ts';
 import { scanWithIcap } from './icap.ts';
 import type {
@@ -55,7 +55,7 @@ const partSchema = z.strictObject({
 class MonitoredScanner {
   readonly name: string;
   readonly #settings: Scanner;
-  readonly #tlsOptionsFor: TlsOptionsFor;
+  readonly #connectTls: TlsConnector;
   readonly #counts = { clean: 0, infected: 0, unscannable: 0, failed: 0 };
   readonly #weaknesses = new Set<ScannerWeakness>();
   /** A scanner logs a finding for these, so they are not tried again until it has been down or is tested. */
@@ -65,10 +65,10 @@ class MonitoredScanner {
   #checkedAtMs = -Infinity;
   #checking: Promise<void> | null = null;
 
-  constructor(settings: Scanner, tlsOptionsFor: TlsOptionsFor) {
+  constructor(settings: Scanner, connectTls: TlsConnector) {
     this.name = scannerName(settings);
     this.#settings = settings;
-    this.#tlsOptionsFor = tlsOptionsFor;
+    this.#connectTls = connectTls;
   }
 
   get status(): ScannerStatus {
@@ -157,7 +157,7 @@ class MonitoredScanner {
   }
 
   async #connected<T>(talk: (socket: Socket) => Promise<T>): Promise<T> {
-    const socket = connectTo(this.#settings, this.#tlsOptionsFor);
+    const socket = connectTo(this.#settings, this.#connectTls);
     const giveUp = (): unknown => socket.destroy(new Error('the scan did not finish'));
     const timer = setTimeout(giveUp, this.#settings.timeoutMs * TIMEOUTS_PER_SCAN);
     try {
@@ -172,9 +172,9 @@ class MonitoredScanner {
 /** `check` must be called every few seconds. */
 export function serveScanners(
   settings: readonly Scanner[],
-  tlsOptionsFor: TlsOptionsFor,
+  connectTls: TlsConnector,
 ): { readonly calls: ScanCalls; check(): void } {
-  const scanners = settings.map((row) => new MonitoredScanner(row, tlsOptionsFor));
+  const scanners = settings.map((row) => new MonitoredScanner(row, connectTls));
   const scans = new Map<string, { readonly body: PassThrough; readonly response: Promise<ScanResponse> }>();
 
   function begin(id: string, scanner: MonitoredScanner, request: Omit<ScanRequest, 'body'>): void {

@@ -12,6 +12,7 @@ import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
 import { scanItemsOf } from '#node/mail/protect/pipeline/scan/scan-items.ts';
 import { scanMessage } from '#node/mail/protect/pipeline/scan/scan-message.ts';
 import { scanSettings, sizeLimitOf } from '#node/platform/config/scan-settings.ts';
+import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { scanClient } from '#node/platform/fetch/scanners/client.ts';
 import { serveScanners } from '#node/platform/fetch/scanners/scanners.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
@@ -66,7 +67,7 @@ const large = (bytes: number, end: string): string =>
 
 async function connectTo(t: TestContext, ...rows: object[]) {
   const { scanners } = scanSettings.parse({ scanners: rows });
-  const { calls, check } = serveScanners(scanners, (host) => ({ host }));
+  const { calls, check } = serveScanners(scanners, (host, port) => connectTls({ host, port }));
   const fetchSocket = `${clamd.folder}/${randomBytes(4).toString('hex')}`;
   const server = await ipcServer(fetchSocket, { calls: { ...calls }, onFault: assert.ifError });
   const client = scanClient({ fetchSocket });
