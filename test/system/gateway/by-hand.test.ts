@@ -96,7 +96,7 @@ const held = (to: string, reason = ''): Promise<HeldRow> =>
   );
 const becomes = (id: string, state: string): Promise<void> =>
   until(
-    async () => (await story(id)).state === state,
+    async () => (await gateway.admin.query<MailStory>('mails.get', { spoolId: id })).mail?.state === state,
     WAIT_MS,
     () => `not ${state}`,
   );
