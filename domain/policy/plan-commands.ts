@@ -7,6 +7,7 @@ import type { CompiledRuleSet } from './compile.ts';
 import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
 import type { RecipientPlan } from './plan.ts';
 import { planUnderUncertainty } from './plan-uncertain.ts';
+import { PROTECTION_LEVEL, planLevel } from './protection-order.ts';
 import { reason } from './reasons.ts';
 
 /** Takes the same parameters as `planRecipient`. */
@@ -37,10 +38,10 @@ export const effectiveFacts = (mail: MailFacts, { ignoresCommands }: RecipientPl
   ignoresCommands ? withoutCommands(mail) : mail;
 
 export function leavesUnencrypted(
-  { copies }: RecipientPlan,
+  plan: RecipientPlan,
   mail: MailFacts,
   { address, isOurs }: RecipientFacts,
 ): boolean {
   if (directionOf(mail.zone, isOurs) !== 'outgoing' || mail.isEncrypted) return false;
-  return copies.some(({ deliverTo, protection }) => deliverTo === address && protection.encrypt === null);
+  return planLevel(plan, address) === PROTECTION_LEVEL.unencrypted;
 }

@@ -1,8 +1,9 @@
 /** Describes and ranks how another rule set would change a past decision for one recipient. Pure. */
 
 import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
-import { type Copy, contentEncryption, type RecipientPlan } from '#domain/policy/plan.ts';
+import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
 import { needsScan } from '#domain/policy/plan-scan.ts';
+import { PROTECTION_LEVEL, protectionLevel } from '#domain/policy/protection-order.ts';
 import { serialiseFacts } from '#domain/policy/recorded-facts.ts';
 import { describePlan, type PlanResult } from '#node/admin/features/policy/rules/result-text.ts';
 
@@ -75,8 +76,8 @@ function lossesBetween(before: RecipientPlan, after: RecipientPlan, mail: MailFa
     (effect === 'in-clear' && before.copies.some(isEncrypted)) ||
     drops(isEncrypted, (copy) => !isEncrypted(copy) && (!mail.isEncrypted || copy.decrypt)) ||
     drops(
-      ({ protection }) => contentEncryption(protection.encrypt) !== null,
-      ({ protection }) => protection.encrypt === 'tls',
+      ({ protection }) => protectionLevel(protection) > PROTECTION_LEVEL.verifiedTls,
+      ({ protection }) => protectionLevel(protection) === PROTECTION_LEVEL.verifiedTls,
     );
   // A webmail message never leaves the gateway, and is never signed.
   const losesSignature = drops(isSigned, (copy) => !isSigned(copy) && copy.protection.encrypt !== 'webmail');
