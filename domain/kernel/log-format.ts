@@ -19,6 +19,7 @@ const forms = (text: string): ReadonlySet<string> => new Set(text.trim().split(/
  * 0.1.0 reads up to here.
  * [2]: the events added in release 0.2.0.
  * [3]: the events added in release 0.3.0.
+ * [4]: the events added since.
  */
 const FORMATS: readonly ReadonlySet<string>[] = [
   forms(
@@ -115,6 +116,7 @@ const FORMATS: readonly ReadonlySet<string>[] = [
       'SettingsSharingEnabled SharedSettingsChanged SharedSettingsRolledBack ' +
       'WebmailAccountDiscarded WebmailAccountSuperseded ',
   ),
+  forms('RuleBookDraftSaved:8 RuleBookPublished:8 '),
 ];
 
 /** The newest format. This version reads it and all earlier ones. */

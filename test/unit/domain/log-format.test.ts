@@ -19,7 +19,7 @@ describe('the log formats', () => {
   it('never change once events were written under them', () => {
     assert.equal(formatOf({ kind: 'MailDomainAdded', schema: 1 }), 1);
     assert.equal(formatOf({ kind: 'PdfPolicySet', schema: 1 }), 2);
-    assert.equal(LOG_FORMAT, 4);
+    assert.equal(LOG_FORMAT, 5);
     assert.equal(formatOf({ kind: 'RuleBookPublished', schema: 3 }), 3);
     assert.equal(formatOf({ kind: 'MailDomainAdded', schema: 99 }), null);
   });
