@@ -152,7 +152,9 @@ async function repliesTo(
   if ((await session.ask(`MAIL FROM:<${sender}>${utf8}`)).startsWith('2')) {
     for (const address of recipients) replies.push(await session.ask(`RCPT TO:<${address}>`));
   }
-  await session.ask('RSET');
+  const reset = await session.ask('RSET');
+  // After a surplus reply, this one belongs to a recipient, and that recipient's to another command.
+  if (!/^(?:2|421)/.test(reset)) throw new Error(`unexpected reply to RSET: ${reset}`);
   return replies;
 }
 
@@ -160,7 +162,7 @@ const ENHANCED = /^5\d\d[ -]5\.(\d{1,3})\.(\d{1,3})\b/;
 
 /** Only a reply about the address counts as a rejection (RFC 5321 §4.2.3; enhanced codes: RFC 3463 §3.2, §3.3). */
 export function resultOf(reply: string): VerificationResult {
-  if (reply.startsWith('2')) return 'taken';
+  if (reply.startsWith('25')) return 'taken';
   // Exchange Online's reply for an address that is not in the directory (Directory-Based Edge Blocking).
   if (/^550[ -]5\.4\.1 .*Recipient address rejected/i.test(reply)) return 'refused';
   const [, subject, detail = ''] = ENHANCED.exec(reply) ?? [];

@@ -5,6 +5,8 @@ export type SessionErrorKind =
   | 'timeout'
   /** A reply ended the session; see `reply`. */
   | 'reply'
+  /** A reply may belong to another command, so no reply of this transaction can be trusted. */
+  | 'protocol'
   /** The handshake failed, or TLS was required but unavailable. Never used for a timeout. */
   | 'tls';
 
@@ -21,6 +23,9 @@ export class SessionError extends Error {
     this.code = code;
   }
 }
+
+export const unexpectedReply = (command: string, reply: string): SessionError =>
+  new SessionError('protocol', `unexpected reply to ${command}: ${reply}`);
 
 /** The prefix of the text for a failed handshake. The queue keeps that text until the next attempt. */
 export const HANDSHAKE_FAILED = 'TLS failed';

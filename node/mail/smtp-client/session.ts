@@ -13,7 +13,7 @@ import { type ConnectionOptions, TLSSocket } from 'node:tls';
 import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { withoutNodeAdvice } from '#node/platform/fetch/trust-options.ts';
 import { type ReplyReader, replyReader } from './reply-reader.ts';
-import { HANDSHAKE_FAILED, LOOP_TEXT, LOOPS_BACK, SessionError } from './session-error.ts';
+import { HANDSHAKE_FAILED, LOOP_TEXT, LOOPS_BACK, SessionError, unexpectedReply } from './session-error.ts';
 import { NO_STARTTLS } from './tls/tls-failure.ts';
 
 /** The parameters for a transaction's commands, each with a leading space or empty. */
@@ -79,6 +79,7 @@ export async function openSession(options: SessionOptions): Promise<SmtpSession>
     }
     const reply = await command(plain, 'STARTTLS', limits.replyMs);
     if (!reply.startsWith('2')) {
+      if (!/^[45]/.test(reply)) throw unexpectedReply('STARTTLS', reply);
       // The session continues, and the client decides whether to proceed without TLS (RFC 3207 §4).
       if (tls === 'demanded' || reply.startsWith('421'))
         throw new SessionError('reply', 'no TLS', reply, NO_STARTTLS);
@@ -131,7 +132,9 @@ async function hello(wire: Wire, options: SessionOptions): Promise<Extensions> {
   const [, name = ''] = /^250[ -](\S+)/.exec(reply) ?? [];
   if (isFromDns && name.toLowerCase() === ownName.toLowerCase())
     throw new SessionError('reply', LOOP_TEXT, null, LOOPS_BACK);
-  if (reply.startsWith('2')) return extensionsIn(reply);
+  if (reply.startsWith('250')) return extensionsIn(reply);
+  // A second greeting, for example, would look like a server without STARTTLS.
+  if (!/^[45]/.test(reply)) throw unexpectedReply('EHLO', reply);
   if (reply.startsWith('421') || tls === 'demanded') throw new SessionError('reply', 'EHLO refused', reply);
   expectSuccess(await command(wire, `HELO ${ownName}`, limits.replyMs));
   return new Map();

@@ -4,6 +4,9 @@
  * With PIPELINING (RFC 2920), all commands are sent at once and each reply is matched to its command. A rejected MAIL
  * is the result for all recipients, whatever the server then replies to RCPT and DATA ("need MAIL command", "no valid
  * recipients").
+ *
+ * A surplus reply shifts all later ones to the wrong command. The 354 reply to DATA proves that this has not happened.
+ * Without that proof, a reused session is not trusted, because the previous message may have been answered twice.
  */
 import type { Readable } from 'node:stream';
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises';
@@ -11,12 +14,16 @@ import { bufferOver } from '#domain/formats/mime/text.ts';
 import { type DeliveryResult, localResult, resultOfReply } from './delivery-result.ts';
 import { type ContentEncoder, dotStuffing } from './dot-stuffing.ts';
 import type { CommandLimits, SmtpSession } from './session.ts';
-import { SessionError } from './session-error.ts';
+import { SessionError, unexpectedReply } from './session-error.ts';
 import type { Transmission } from './transmission.ts';
 
 const BLOCK_BYTES = 64 * 1024;
 /** A write to a fast next hop completes at once, so a large message would keep all other deliveries waiting. */
 const BLOCKS_PER_TURN = 8;
+const QUIT_WAIT_MS = 5000;
+/** The first digit decides (RFC 5321 §4.3.2), except for the codes of HELP, the greeting, QUIT and AUTH. */
+const COMPLETION_REPLY = /^(?!21[14]|22[01]|235)[245]/;
+const DATA_REPLY = /^(?:354|[45])/;
 
 export interface Delivered {
   /** One per recipient of the transmission, in order. */
@@ -37,6 +44,7 @@ export async function transact(
   content: Buffer | Readable,
   sizeBytes: number,
   limits: CommandLimits,
+  isReused = false,
 ): Promise<Delivered> {
   const { socket } = session;
   /** Each recipient's own result; null while it is accepted. */
@@ -45,18 +53,23 @@ export async function transact(
     perRecipient.map((ownResult) => ownResult ?? result);
   let isDataAccepted = false;
   try {
+    if (isReused && transmission.isBinary) throw new SessionError('closed', 'BDAT needs a new connection');
     const rejection = await sendEnvelope(session, transmission, sizeBytes, limits, perRecipient);
+    if (isReused && rejection?.outcome === 'refused' && rejection.stage !== 'rcpt')
+      throw new SessionError('protocol', `rejected on a reused connection: ${rejection.text}`);
     isDataAccepted = rejection === null;
     const encoder = transmission.isBinary ? bdatEncoder(sizeBytes) : dotStuffing();
     const result = rejection ?? resultOfData(await sendContent(session, content, encoder, limits));
-    if (result.outcome !== 'accepted' && !socket.destroyed) await reset(session, limits);
+    if (transmission.isBinary && isDataAccepted) await quitAfterBdat(session, all(result));
+    else if (result.outcome !== 'accepted' && !socket.destroyed) await reset(session, limits);
     return { results: all(result), end: socket.destroyed ? 'lost' : 'replied' };
   } catch (error) {
     // Without the final dot, the next hop must discard what it has received (RFC 5321 §4.1.1.4).
     socket.destroy();
     if (error instanceof Unreadable) return { results: all(lost(error.message)), end: 'unreadable' };
     if (!(error instanceof SessionError)) throw error;
-    const result = error.reply === null ? lost(error.message) : resultOfReply(error.reply, false);
+    if (error.kind === 'protocol') perRecipient.fill(null);
+    const result = resultOfError(error);
     if (!isDataAccepted) return { results: all(result), end: 'lost-unused' };
     return { results: all({ ...result, stage: 'data' }), end: 'lost' };
   } finally {
@@ -65,6 +78,11 @@ export async function transact(
 }
 
 const resultOfData = (reply: string): DeliveryResult => ({ ...resultOfReply(reply, false), stage: 'data' });
+
+function resultOfError({ kind, message, reply }: SessionError): DeliveryResult {
+  if (kind === 'protocol') return localResult('later', '4.5.0', message);
+  return reply === null ? lost(message) : resultOfReply(reply, false);
+}
 
 function lost(why: string): DeliveryResult {
   return localResult('later', '4.4.2', `lost connection: ${why}`);
@@ -85,9 +103,12 @@ async function sendEnvelope(
   const isPipelined = session.offered('PIPELINING') !== null;
   const data = transmission.isBinary ? [] : ['DATA'];
   if (isPipelined) session.write([mail, ...recipients, ...data]);
-  const send = (line: string, timeoutMs: number): Promise<string> => {
+  const send = async (line: string, timeoutMs: number): Promise<string> => {
     if (!isPipelined) session.write([line]);
-    return nextReply(session, timeoutMs);
+    const reply = await nextReply(session, timeoutMs);
+    const expected = line === 'DATA' ? DATA_REPLY : COMPLETION_REPLY;
+    if (!expected.test(reply)) throw unexpectedReply(line.slice(0, 4), reply);
+    return reply;
   };
   const mailReply = await send(mail, limits.replyMs);
   if (!mailReply.startsWith('2')) {
@@ -102,7 +123,7 @@ async function sendEnvelope(
   if (transmission.isBinary) return isAccepted ? null : (perRecipient[0] ?? null);
   if (!isAccepted && !isPipelined) return perRecipient[0] ?? null;
   const dataReply = await send('DATA', limits.dataMs);
-  const isDataAccepted = /^[23]/.test(dataReply); // Some servers reply 250 instead of 354.
+  const isDataAccepted = dataReply.startsWith('354');
   if (isAccepted) return isDataAccepted ? null : resultOfData(dataReply);
   if (isDataAccepted) {
     session.write(['.']); // It accepted DATA without a recipient, so send an empty message (RFC 2920 §3.1).
@@ -199,6 +220,7 @@ async function sendContent(
   if (replies.isEarly) return earlyReply(session, limits);
   socket.write(Buffer.concat([pendingBlock ?? Buffer.alloc(0), encoder.end()]));
   const reply = await replies.next(limits.endMs);
+  if (!COMPLETION_REPLY.test(reply)) throw unexpectedReply('the end of the message', reply);
   // A long message may have been rejected before its end. A second reply could follow and be mistaken for the next
   // command's.
   if (reply.startsWith('421') || (blocks > 0 && !reply.startsWith('2'))) socket.destroy();
@@ -245,17 +267,27 @@ async function earlyReply({ socket, replies }: SmtpSession, limits: CommandLimit
   const reply = await replies.next(limits.replyMs);
   socket.destroy();
   if (reply.startsWith('2'))
-    throw new SessionError('closed', 'the next hop replied before the end of the message');
+    throw new SessionError('protocol', 'the next hop replied before the end of the message');
   return reply;
 }
 
 /** A rejection can leave a transaction half open. A session that cannot be reset is not reused. */
 async function reset(session: SmtpSession, limits: CommandLimits): Promise<void> {
   session.write(['RSET']);
-  try {
-    if ((await nextReply(session, limits.replyMs)).startsWith('2') && !session.replies.isEarly) return;
-  } catch {
-    // Closed below.
-  }
+  const reply = await nextReply(session, limits.replyMs).catch(() => '');
+  // This answers DATA, so the rejection belonged to an earlier command.
+  if (reply.startsWith('354')) throw unexpectedReply('RSET', reply);
+  if (!reply.startsWith('2') || session.replies.isEarly) session.socket.destroy();
+}
+
+/** BDAT has no 354 reply, so the 221 reply to QUIT shows whether the replies were in step. */
+async function quitAfterBdat(session: SmtpSession, results: readonly DeliveryResult[]): Promise<void> {
+  if (session.socket.destroyed) return;
+  session.write(['QUIT']);
+  const reply = await nextReply(session, QUIT_WAIT_MS).catch(() => null);
   session.socket.destroy();
+  if (reply === null || reply.startsWith('221')) return;
+  // If every reply is positive, their order does not matter.
+  if (!reply.startsWith('2') || results.some(({ outcome }) => outcome !== 'accepted'))
+    throw unexpectedReply('QUIT', reply);
 }

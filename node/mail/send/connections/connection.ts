@@ -241,7 +241,7 @@ function connectionOver(
     async deliver(transmission, content, sizeBytes) {
       sent += 1;
       replies.wake = null;
-      const delivered = await transact(session, transmission, content, sizeBytes, limits);
+      const delivered = await transact(session, transmission, content, sizeBytes, limits, sent > 1);
       listen();
       return isFallback ? { ...delivered, results: delivered.results.map(deferIfTlsRequired) } : delivered;
     },

@@ -72,7 +72,8 @@ export async function requirementAt(
   { port, policy, dns, ignoresDane }: RequirementSources,
 ): Promise<TlsRequirement | null> {
   const dane = dns && nextHop && !ignoresDane ? await findTlsa(dns, host, port, nextHop) : null;
-  if (dane !== null) return dane; // DANE overrides MTA-STS, because DNSSEC authenticates these names.
+  // DANE overrides MTA-STS (RFC 8461 §2), unless its records cannot authenticate the server and the policy can.
+  if (dane !== null && (dane.usable.length > 0 || policy?.mode !== 'enforce')) return dane;
   if (policy === null) return NO_REQUIREMENT;
   return policy.mode !== 'enforce' || isAllowedMx(policy, host) ? { kind: 'mta-sts', policy } : null;
 }

@@ -1,6 +1,6 @@
 /**
  * A recipient domain's TLS requirement, how it combines with the route's TLS level, and how a connection was
- * authenticated. DANE takes precedence over MTA-STS (RFC 8461 §2).
+ * authenticated. Usable DANE records take precedence over MTA-STS (RFC 8461 §2).
  */
 
 import type { ConnectionOptions } from 'node:tls';
@@ -11,12 +11,23 @@ import { publicTlsOptions } from '#node/platform/fetch/public-cas.ts';
 import type { StsPolicy } from './sts-policy.ts';
 import type { Tlsa } from './tlsa.ts';
 
+/**
+ * Prefers the post-quantum group, but sends its key share only when the server asks for it. With that share, the
+ * ClientHello needs two TCP segments, and some firewalls then drop the connection.
+ */
+const KEY_EXCHANGE_GROUPS = '?X25519MLKEM768:DEFAULT';
+
 /** For opportunistic TLS, any version is better than plain text. Other levels need TLS 1.3, or 1.2 with AEAD. */
-const LEGACY_TLS = { minVersion: 'TLSv1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
+const LEGACY_TLS = {
+  minVersion: 'TLSv1',
+  ciphers: 'DEFAULT:@SECLEVEL=0',
+  ecdhCurve: KEY_EXCHANGE_GROUPS,
+} as const;
 export const MODERN_TLS = {
   minVersion: 'TLSv1.2',
   ciphers:
     'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20:DHE+AESGCM',
+  ecdhCurve: KEY_EXCHANGE_GROUPS,
 } as const;
 
 export interface DaneRequirement {

@@ -130,6 +130,61 @@ describe('bad next hops', () => {
   });
 });
 
+for (const pipelining of [['PIPELINING'], []]) {
+  describe(`unexpected replies ${pipelining.length > 0 ? 'with' : 'without'} pipelining`, () => {
+    const ehlo = [...pipelining, 'CHUNKING', 'BINARYMIME', '8BITMIME'];
+    const rejectGone = (line: string) => (line.includes('<gone@') ? '550 5.1.1 unknown' : undefined);
+    const recipients = ['bob@o.example', 'gone@o.example'];
+
+    for (const body of ['7BIT', 'BINARYMIME'] as const) {
+      for (const surplus of ['250 scanned', '550 5.7.1 spam']) {
+        it(`"${surplus}" after the previous message neither repeats nor bounces a ${body} one`, async () => {
+          const hop = await hopWith({ ehlo, on: rejectGone, surplus });
+          send = await runningSend([routeTo(hop.port)], { perDestinationMax: 1 });
+          await send.queue({ raw: numbered(0) });
+          await send.queue({ raw: numbered(1), envelope: { body }, recipients });
+          await send.queue({ raw: numbered(2), envelope: { body }, recipients: recipients.toReversed() });
+          await empty(send);
+          const { mails = [], bounces = [] } = Object.groupBy(hop.mails, ({ from }) =>
+            from ? 'mails' : 'bounces',
+          );
+          assert.deepEqual(mails.map(idOf).sort(), ['0', '1', '2']);
+          assert.deepEqual(
+            bounces.flatMap(({ raw }) => raw.toString().match(/(?<=Final-Recipient: rfc822; ?)\w+/g)),
+            ['gone', 'gone'],
+          );
+        });
+      }
+    }
+
+    const answering = (verb: string, reply: string): HopScript => ({
+      on: (line) => (line.startsWith(verb) ? reply : rejectGone(line)),
+    });
+    const scripts: Record<string, HopScript> = {
+      'a second greeting': { greeting: () => '220 hop\r\n220 welcome' },
+      'two replies to MAIL': answering('MAIL', '250 ok\r\n250 ok'),
+      '221 to RCPT': answering('RCPT', '221 bye'),
+      '250 to DATA': answering('DATA', '250 ok'),
+      '221 to the final dot': { body: () => '221 2.7.0 goodbye' },
+      'a rejection that follows the reply to BDAT': { body: () => '250 ok\r\n452 4.3.1 disk full' },
+    };
+    for (const [name, script] of Object.entries(scripts)) {
+      it(`${name} defers every recipient`, async () => {
+        const hop = await hopWith({ ehlo, ...script });
+        send = await runningSend([routeTo(hop.port)]);
+        await send.queue({ recipients, envelope: { body: name.includes('BDAT') ? 'BINARYMIME' : '7BIT' } });
+        await soon(() => listQueue(send.layout).deferred.length === 1, 'deferred');
+        const [entry] = listQueue(send.layout).deferred;
+        assert.match(entry!.lastAnswer, /^unexpected reply/);
+        assert.deepEqual(
+          entry!.recipients.map(({ state }) => state),
+          ['waiting', 'waiting'],
+        );
+      });
+    }
+  });
+}
+
 describe('a clean shutdown', () => {
   it('lets deliveries in progress finish, and records them', async () => {
     let answer: (reply: '250 2.0.0 Ok') => void = () => {};

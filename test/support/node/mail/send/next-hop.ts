@@ -23,6 +23,8 @@ export interface HopScript {
   /** The reply to a command line; undefined for the default. `body` stands for the final dot. */
   readonly on?: (line: string, session: number) => Later<Reply | undefined>;
   readonly body?: (mail: GotMail) => Later<Reply | undefined>;
+  /** A second reply to each message, which is delayed until the next MAIL command has arrived. */
+  readonly surplus?: string;
   /** Sent once in the middle of a message, after this many bytes of it have arrived. */
   readonly midway?: { readonly afterBytes: number; readonly reply: Reply };
   /** How out-of-order commands are rejected; as Postfix does by default. */
@@ -169,6 +171,8 @@ function serve(hop: NextHop, socket: Socket, session: number, greets: boolean): 
 
   async function take(line: string): Promise<void> {
     hop.lines.push(line);
+    const { surplus } = hop.script;
+    if (surplus && line.startsWith('MAIL') && hop.mails.some((got) => got.session === session)) say(surplus);
     const reply = (await hop.script.on?.(line, session)) ?? usual(line);
     const verb = line.slice(0, 4).toUpperCase();
     const address = /<(.*)>/.exec(line)?.[1] ?? '';
