@@ -338,6 +338,7 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
       extensions: settings.extensions,
       timeZone: settings.timeZone,
       hidesInternalHosts: settings.protect.hideInternalHosts,
+      tlsFallbackIgnoresPolicy: settings.send.tlsFallbackIgnoresPolicy,
       decryptAddress: settings.protect.decryptAddress,
       scanning: { scanners: settings.scan.scanners, timeoutMs: settings.protect.mailTimeoutMs * 0.75 },
       recordsDecisions: records !== null,

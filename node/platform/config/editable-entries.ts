@@ -15,6 +15,7 @@ export const NETWORK_ENTRIES: readonly string[] = words(`
   send.routes send.providers send.perDestinationMax send.retryAfterMs send.lifetimeMs send.delayNoticeAfterMs
   send.mtaSts send.resolver send.tlsReports send.connectTimeoutMs send.idleTimeoutMs
   send.bindAddress send.bindAddress6 send.ipVersions send.tlsExcludedDomains send.tlsFallbackAfterMs
+  send.tlsFallbackIgnoresPolicy
   service.name service.addresses service.interface service.routerId service.priority
   scan.scanners fetch.allowPrivate fetch.resolver fetch.proxy health web.crl validate.ocsp portal publish`);
 export const SYSTEM_ENTRIES: readonly string[] = words(`

@@ -32,6 +32,8 @@ const sendTlsSettings = {
   tlsExcludedDomains: z.array(z.string().min(1)).default(CONSUMER_DOMAINS),
   /** How long a message that is bound to the `tls` method waits for an unreachable server before it takes the next method. */
   tlsFallbackAfterMs: positive.default(3_600_000),
+  /** Send the next method's email even to a server that fails the domain's DANE or MTA-STS policy. */
+  tlsFallbackIgnoresPolicy: z.boolean().default(false),
   /** Send TLS reports to other domains (RFC 8460). Off if absent. */
   tlsReports: z
     .strictObject({

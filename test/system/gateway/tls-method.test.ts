@@ -80,6 +80,11 @@ before(async () => {
       passes: [archive, { actions: [encrypt('hold', 'tls'), { do: 'acknowledge' }] }],
     },
     {
+      name: 'next method',
+      when: { recipient: 'kim@wrong.signed.example' },
+      passes: [{ actions: [encrypt('hold', 'tls', 'pdf')] }],
+    },
+    {
       name: 'rest',
       when: { always: true },
       passes: [{ actions: [{ do: 'sign' }, encrypt('clear', 'tls')] }],
@@ -202,6 +207,15 @@ describe('the tls method', () => {
     assert.equal(new Set(notices().map((text) => /Message-ID: (\S+)/.exec(text)?.[1])).size, 5);
     assert.equal(textsFor('archive@').length, 2);
     await traceWith('eve@only.example', /Delivered over verified TLS/);
+  });
+
+  it('sends the next method’s email to a server that fails DANE only if the operator allows it', async () => {
+    await write(['kim@wrong.signed.example'], 'TLS-Required: No\r\n');
+    await traceWith('kim@wrong.signed.example', /: pdf.*kim@wrong\.signed\.example: deferred/s);
+    assert.equal(server.delivered().length, 1);
+    await good(run('config', 'set', 'send.tlsFallbackIgnoresPolicy', 'true', '--reason', 'test'));
+    await write(['kim@wrong.signed.example']);
+    await soon(() => server.delivered().length === 2);
   });
 
   it('reports a lost original in the quarantine', async () => {

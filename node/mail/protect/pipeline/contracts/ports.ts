@@ -41,6 +41,8 @@ export interface PipelineSettings {
   readonly extensions?: ExtensionSettings;
   /** Whether internal hosts are removed from the Received fields of outgoing mail. */
   readonly hidesInternalHosts?: boolean;
+  /** `send.tlsFallbackIgnoresPolicy`. */
+  readonly tlsFallbackIgnoresPolicy?: boolean;
   /** `protect.decryptAddress`. */
   readonly decryptAddress?: string | undefined;
   /** `timeoutMs` ends the wait for scanners before the worker's own time limit, which would count as a crash. */

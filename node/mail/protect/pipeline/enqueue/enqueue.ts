@@ -1,7 +1,7 @@
 /** Stage `enqueue`: queues outgoing copies, bounces what cannot be protected and holds what must wait. Durable once it resolves. */
 
-import { firstValue, type Header } from '#domain/formats/mime/header.ts';
-import type { Envelope, EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import { firstValue } from '#domain/formats/mime/header.ts';
+import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { findingsBehind } from '#domain/mail/held-finding.ts';
 import { reportedOriginal } from '#domain/mail/reported-original.ts';
 import type { MailboxCopy, OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
@@ -71,9 +71,7 @@ export async function enqueueMail(
     const unbound: QueueHeader = {
       ...withBounceOptions(queued, mail, outgoing),
       ...(!outgoing.mailbox && routeOf(outgoing.copy)),
-      ...((hasTlsRequiredNo(mail.entity.header, envelope) || isAfterTlsFailure(mail)) && {
-        ignoresTlsDemands: true,
-      }),
+      ...(ignoresTlsPolicy(mail, ports) && { ignoresTlsDemands: true }),
       ...(addresses.some((address) => onHold.has(address)) && { onHold: true }),
     };
     const copy: OutgoingCopy = {
@@ -86,7 +84,7 @@ export async function enqueueMail(
     };
     const next = outgoing.follows === undefined ? null : smallCopy(copy);
     if (outgoing.mailbox)
-      copies.push(...mailboxCopies(copy, outgoing.mailbox, mail, followUps.get(outgoing.index)));
+      copies.push(...mailboxCopies(copy, outgoing.mailbox, mail, followUps.get(outgoing.index), ports));
     else if (next?.isSmall && outgoing.follows !== undefined) followUps.set(outgoing.follows, next.copy);
     else copies.push(next?.copy ?? copy);
     const deliveredTo = new Set(addresses);
@@ -111,7 +109,7 @@ export async function enqueueMail(
   // A subject that the rule hides is also left out of notices.
   const isSecret = mail.plans.some(({ asks }) => asks?.hidesSubject);
   const report = await buildBounce({ ...mail, isSecret }, ports);
-  const notices = mail.notices.map((notice, i) => noticeCopy(mail, notice, i));
+  const notices = mail.notices.map((notice, i) => noticeCopy(mail, notice, i, ports));
   if (report) notices.push(report);
   copies.push(...notices);
   // Idempotent steps come first: a queued copy is sent right away, and a retry would send it again.
@@ -147,9 +145,10 @@ function mailboxCopies(
   { servers, delivery, headerBytes, announcement }: MailboxCopy,
   mail: ProtectedMail,
   next: OutgoingCopy | undefined,
+  ports: PipelinePorts,
 ): OutgoingCopy[] {
   const notified = announcement
-    ? [noticeCopy(mail, { ...announcement, standsForMessage: true }, mail.notices.length)]
+    ? [noticeCopy(mail, { ...announcement, standsForMessage: true }, mail.notices.length, ports)]
     : [];
   const followedBy = next ? [...notified, next] : notified;
   const ids = servers.map((server, i) => (i > 0 ? `${header.queueId}.${server}` : header.queueId));
@@ -220,7 +219,12 @@ const routeOf = (copy: Copy | undefined): { route?: string } =>
   copy?.route === undefined ? {} : { route: copy.route };
 
 /** Notices are numbered after the copies, so that queue ids cannot collide. */
-function noticeCopy(mail: ProtectedMail, notice: OutgoingNotice, index: number): OutgoingCopy {
+function noticeCopy(
+  mail: ProtectedMail,
+  notice: OutgoingNotice,
+  index: number,
+  ports: PipelinePorts,
+): OutgoingCopy {
   const { key, kind, sender, to, zone, pieces } = notice;
   const queueId = entryIdOf(mail, mail.outgoing.length + 1 + index, [to, key]);
   const recipient: EnvelopeRecipient =
@@ -232,7 +236,8 @@ function noticeCopy(mail: ProtectedMail, notice: OutgoingNotice, index: number):
   const reported = kind === 'mail' &&
     notice.standsForMessage && {
       reportsOn: reportedOriginal(mail),
-      ...(isAfterTlsFailure(mail) && { ignoresTlsDemands: true }),
+      ...(mail.header.tlsFailure !== undefined &&
+        ignoresTlsPolicy(mail, ports) && { ignoresTlsDemands: true }),
     };
   // What the recipient gets in place of the message, or besides it, leaves by the same route.
   const own = mail.plans.find((plan) => plan.recipient === to)?.copies.find((copy) => copy.deliverTo === to);
@@ -263,18 +268,14 @@ function recipientReport(
 
 /**
  * `TLS-Required: No` (RFC 8689 §4.1, §5) requests delivery even if the recipient domain's TLS is broken. It is ignored
- * if the message came with REQUIRETLS.
+ * if the message came with REQUIRETLS. Once the `tls` method has failed, the server may be an impostor, and only the
+ * operator can allow the next method's email to go there.
  */
-function hasTlsRequiredNo(header: Header, { requireTls }: Pick<Envelope, 'requireTls'>): boolean {
-  return !requireTls && firstValue(header, 'tls-required')?.trim().toLowerCase() === 'no';
+function ignoresTlsPolicy({ header, entity }: ProtectedMail, { settings }: PipelinePorts): boolean {
+  if (header.envelope.requireTls) return false;
+  if (header.tlsFailure !== undefined) return settings.tlsFallbackIgnoresPolicy === true;
+  return firstValue(entity.header, 'tls-required')?.trim().toLowerCase() === 'no';
 }
-
-/**
- * The domain's TLS policy has just failed, and would stop the next method's email too. That email is encrypted or only
- * announces the message, so it is sent as with `TLS-Required: No`. Invitations and codes still follow the policy.
- */
-const isAfterTlsFailure = ({ header }: ProtectedMail): boolean =>
-  header.tlsFailure !== undefined && !header.envelope.requireTls;
 
 /** Whether a copy is small enough to be stored in another's queue header. The returned copy is readable in either case. */
 function smallCopy(copy: OutgoingCopy): { readonly isSmall: boolean; readonly copy: OutgoingCopy } {

@@ -291,7 +291,7 @@ describe('a message whose rule requires encryption', () => {
 });
 
 describe('a message that has come back after TLS failed', () => {
-  it('gets new queue ids, and only its encrypted copy may ignore the broken policy', async () => {
+  it('gets new queue ids, and follows the domain’s TLS policy', async () => {
     const given = {
       when: { always: true },
       methods: ['tls', 'smime'],
@@ -312,7 +312,7 @@ describe('a message that has come back after TLS failed', () => {
         header.ignoresTlsDemands,
       ]),
       [
-        ['mail', TO[0], true],
+        ['mail', TO[0], undefined],
         ['dsn', 'alice@example.org', undefined],
       ],
     );
