@@ -40,6 +40,8 @@ const UNCLOSED = /[[［]([^[\]［］]{1,200})(?=[[［]|$)/gu;
 const HASHED = /#(\p{L}[\p{L}\p{M}\p{N}_]*)(?:#(?!\p{L}))?/gu;
 /** A word of which one brace is missing or mistyped, as in `{secure` and `[secure}`. */
 const HALF_BRACED = /\{ ?(\p{L}{1,60})|(?<!\p{L})(\p{L}{1,60}) ?\}/gu;
+/** The same for square brackets, as in `[secure` and `(secure]`. */
+const HALF_BRACKETED = /[[［] ?(\p{L}{1,60})(?![\p{L}\p{N}-])|(?<![\p{L}-])(\p{L}{1,60}) ?[\]］]/gu;
 
 const bracketedWord = (text: string): string => `[${commandWord(text)}]`;
 /** `pw:secret` is the word `[pw:]`. */
@@ -53,10 +55,11 @@ const hashedWord = (text: string): string => `#${commandWord(text)}`;
 
 /**
  * Everything in a subject that may be meant as a command: `{a}` as `a`, `[b]` as `[b]`, `{c` or `c}` as `{c`, and `#d` as
- * `#d`. `[e, f:value]` also counts as `[e]` and `[f:]`.
+ * `#d`. `[e, f:value]` also counts as `[e]` and `[f:]`, and `[g` or `g]` as `[g`.
  */
 export function markedWords(subject: string): string[] {
   const halves = subject.normalize('NFC').replace(COMMAND, ' ').matchAll(HALF_BRACED);
+  const halfBracketed = subject.normalize('NFC').replace(BRACKETED, '|').matchAll(HALF_BRACKETED);
   return [
     ...wordsInBraces(subject),
     ...[...subject.matchAll(BRACKETED)].flatMap(([, text = '']) => [
@@ -65,6 +68,7 @@ export function markedWords(subject: string): string[] {
     ...[...subject.matchAll(UNCLOSED)].flatMap(([, text = '']) => valueWords(text)),
     ...[...subject.matchAll(HASHED)].map(([, text = '']) => hashedWord(text)),
     ...[...halves].map(([, opened, closed = '']) => `{${commandWord(opened ?? closed)}`),
+    ...[...halfBracketed].map(([, opened, closed = '']) => `[${commandWord(opened ?? closed)}`),
   ];
 }
 

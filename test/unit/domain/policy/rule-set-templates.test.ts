@@ -2,11 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { markedWords, withoutCommands } from '#domain/formats/mime/subject.ts';
+import { SUBJECT_TAGS } from '#domain/mail/subject-tags.ts';
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import { planWithCommands } from '#domain/policy/plan-commands.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import { withTypedTag } from '#domain/policy/status-tag-words.ts';
 import { commandsGiven } from '#domain/policy/subject-commands.ts';
 import { doubtsOf, mail, partner } from './facts.ts';
 
@@ -14,7 +16,10 @@ const keyless = { ...partner, possible: { smime: false, openpgp: false, pdf: tru
 const wherePossible = ruleSetTemplate('where-possible');
 
 function outcome(subject: string, book: RuleSet = wherePossible, recipient = keyless): string {
-  const commands = commandsGiven(markedWords(subject), effectiveCommands(book.commands));
+  const commands = commandsGiven(
+    withTypedTag(markedWords(subject), subject, false),
+    effectiveCommands(book.commands),
+  );
   const { end, copies } = planWithCommands(
     compileRuleSet(book),
     { ...mail, subject, commands },
@@ -54,8 +59,37 @@ describe('the ready-made rule sets', () => {
     }
   });
 
+  it('bounce a mistyped command in square brackets, in every language', () => {
+    const typos = `[secrue]|[secure|secure]|(secure]|[secrue|[secured]|[securely]|[secure!]|[send secure]|[Secure Mail]|[urgent, scure]
+      |[encyrpt]|[incript]|[encrpyted]|[encryption]|［secrue］|[sihcer]|[verschluesseln]|[verschlusselt]|[Verschlüsselung]|[velig]|[versleutel]`;
+    for (const typo of typos.split(/\s*\|/))
+      for (const subject of [`${typo} Results`, `Re: [list] Results ${typo}`])
+        assert.equal(outcome(subject), 'mistyped-command', subject);
+  });
+
+  it("bounce the gateway's tag if it is typed, but not if a reply carries it", () => {
+    for (const tag of ['[Encrypted]', '[verschlüsselt]', '[versleuteld]', '[chiffré]'])
+      for (const subject of [
+        `${tag} Results`,
+        `Lab: ${tag} Results`,
+        `${tag} Re: Results`,
+        `Re: Results ${tag}`,
+      ])
+        assert.equal(outcome(subject), 'mistyped-command', subject);
+    for (const tag of Object.values(SUBJECT_TAGS).flat())
+      for (const prefix of ['Re:', 'WG: [EXT]', 'TR :'])
+        assert.equal(outcome(`${prefix} ${tag} Results`), 'unencrypted', tag);
+    assert.equal(outcome('[encrypted] [secure] Results'), 'pdf');
+  });
+
+  it('let the tags of lists and ticket systems pass', () => {
+    const tags = `[secure-dev]|[SECURE-12]|[SEC-4711]|[Ticket#2026]|[#4711]|[Secure Coding]|[secret]|[source]|[server]|[insecure]
+      |[unencrypted]|[decrypt]|[letsencrypt]|[Sicherheit]|[Sicherung]|[Fischer]|[EILIG]|[veiling]|[veiligheid]|[SECURITY|#secure`;
+    for (const tag of tags.split(/\s*\|/)) assert.equal(outcome(`${tag} Results`), 'unencrypted', tag);
+  });
+
   it('let other words pass', () => {
-    for (const word of '[SECURITY] {security} [secrue] (secure) secure {draft} {4711} {send_keys} {send_kyes}'.split(
+    for (const word of '[SECURITY] {security} (secure) secure {draft} {4711} {send_keys} {send_kyes}'.split(
       ' ',
     ))
       assert.equal(outcome(`${word} Results`), 'unencrypted', word);
@@ -66,9 +100,21 @@ describe('the ready-made rule sets', () => {
 describe('other rule sets', () => {
   it('know only the words that they define', () => {
     const book = { ...wherePossible, commands: { secure: 'secure', mistyped: 'oops' } };
-    for (const subject of ['[secure]', '{encrypt}', '{secrue}'])
-      assert.equal(outcome(subject, book), 'unencrypted');
+    assert.equal(outcome('{encrypt}', book), 'unencrypted');
     assert.equal(outcome('{oops}', book), 'no-rule-matches');
+  });
+
+  it('encrypt on a mistyped {secure} if they have no rule for it', () => {
+    const book = { ...wherePossible, commands: { secure: ['secure', 'sicher', 'veilig'] } };
+    for (const subject of ['{secrue}', '[secure]', '[encrypted]'])
+      assert.equal(outcome(subject, book), 'pdf');
+    assert.equal(outcome('[SECURITY]', book), 'unencrypted');
+  });
+
+  it('guard commands after # too', () => {
+    const book = { ...wherePossible, commands: { secure: '#secure', mistyped: '~secure' } };
+    assert.equal(outcome('#secrue', book), 'mistyped-command');
+    assert.equal(outcome('#security #4711', book), 'unencrypted');
   });
 
   it('get a warning for misspellings of an undefined command', () => {

@@ -1,0 +1,58 @@
+/** Decides whether a word in a subject is a misspelling of a command. Words have the form that `markedWords` returns. Pure. */
+
+/** `offered` are all the words of one command. */
+export function isMisspelling(written: string, offered: readonly string[]): boolean {
+  if (written.includes('=')) return false; // It belongs to a command that takes a value.
+  const word = bareWord(written);
+  return offered.some((expected) => {
+    if (/(?::\]|=)$/.test(expected)) return false;
+    const command = bareWord(expected);
+    if (written.startsWith('#')) return expected.startsWith('#') && isCloseMiss(word, command);
+    return written.startsWith('[') ? isCloseMiss(word, command) : isNearMiss(word, command);
+  });
+}
+
+/** Without its brackets, and with umlauts as they are typed on other keyboards. */
+const bareWord = (word: string): string =>
+  word
+    .replace(/^[[{#]|\]$/g, '')
+    .normalize('NFD')
+    .replace(/\p{M}/gu, '')
+    .replace(/(?<=l)ue(?=s)/g, 'u');
+
+/** Braces have no other use in a subject, so anything similar counts. */
+function isNearMiss(word: string, command: string): boolean {
+  if (command.length < 4) return word === command;
+  // For example {encryption}, {secure!} and {send secure}.
+  if (word.split(' ').some((part) => part.startsWith(command) && !part.includes('_'))) return true;
+  return isWithin(command.length < 6 ? 1 : 2, word, command);
+}
+
+/** Words that senders add to a command, as in `[send secure]`. */
+const FILLERS =
+  /\b(?:send|please|e-?mail|mail|message|bitte|senden|nachricht|graag|verzenden|mailen|bericht)\b/g;
+const ENDINGS = ['ed', 'ly', 'ion'];
+/** Ordinary words that are close to a command of the templates. */
+const OTHER_WORDS = new Set(['eilig', 'heilig', 'veiling', 'sichel', 'sichter', 'sucher', 'secura']);
+const NEGATION = /^(?:un|on|de|no)/;
+
+/** Mailing lists and ticket systems also use square brackets and `#`, as in `[SECURITY]`, `[secure-dev]` and `[SECURE-12]`. */
+function isCloseMiss(text: string, command: string): boolean {
+  if (text === command) return true;
+  const word = text.replace(FILLERS, '').replace(/^[\p{P} ]+|[\p{P} ]+$/gu, '');
+  if (command.length < 5) return word === command;
+  if (OTHER_WORDS.has(word) || /[-_ #]\d|\d\d/.test(word)) return false;
+  if (isWithin(command.length < 7 || NEGATION.test(word) ? 1 : 2, word, command)) return true;
+  const sorted = (letters: string): string => [...letters].sort().join('');
+  if (word[0] === command[0] && sorted(word) === sorted(command)) return true;
+  return ENDINGS.some((ending) => isWithin(1, word, `${command}${ending}`.replace(/eed$/, 'ed')));
+}
+
+/** Damerau-Levenshtein: an edit inserts, deletes or replaces a letter, or swaps two adjacent ones. */
+function isWithin(edits: number, a: string, b: string): boolean {
+  if (a === b) return true;
+  if (edits === 0 || Math.abs(a.length - b.length) > edits) return false;
+  if (a[0] === b[0]) return isWithin(edits, a.slice(1), b.slice(1));
+  const after = (inA: number, inB: number): boolean => isWithin(edits - 1, a.slice(inA), b.slice(inB));
+  return after(1, 0) || after(0, 1) || after(1, 1) || (a[0] === b[1] && a[1] === b[0] && after(2, 2));
+}

@@ -1,0 +1,41 @@
+/**
+ * Tells the gateway's own subject tags, which replies carry, from the same words typed by a sender. Someone who types
+ * `[encrypted]` expects encryption. Pure.
+ */
+import { commandWord } from '#domain/formats/mime/subject.ts';
+import de from '#locales/de/status.json' with { type: 'json' };
+import en from '#locales/en/status.json' with { type: 'json' };
+import fr from '#locales/fr/status.json' with { type: 'json' };
+import nl from '#locales/nl/status.json' with { type: 'json' };
+
+const TAGS = [en, de, nl, fr].map(({ subjectTags }) => subjectTags);
+const bracketed = (text: string): string => `[${commandWord(text)}]`;
+const ENCRYPTED_WORDS = new Set(TAGS.map(({ encrypted }) => bracketed(encrypted)));
+
+/** The words that `markedWords` finds in the tags. */
+export const STATUS_TAG_WORDS: ReadonlySet<string> = new Set(
+  TAGS.flatMap((tags) => Object.values(tags).flatMap((phrase) => phrase.split(',').map(bracketed))),
+);
+
+/** Among the words of a subject, this stands for a typed tag. `markedWords` never returns it. */
+export const TYPED_TAG = '{encrypted}';
+
+const REPLY_PREFIX = /(?:^|[\s\]])(?:re|fwd?|aw|wg|antw|doorst|tr|réf?|sv|vs)(?:\[\d+\])? ?:/iu;
+
+/** Adds `TYPED_TAG` to the `words` of a subject if it applies. `isReply` is what the other header fields say. */
+export function withTypedTag(words: readonly string[], subject: string, isReply: boolean): readonly string[] {
+  if (!words.some((word) => ENCRYPTED_WORDS.has(word))) return words;
+  const isTyped = [...subject.matchAll(/[[［]([^[\]［］]{1,200})[\]］]/gu)].some(
+    ({ 0: tag, 1: text = '', index }) => {
+      const items = text.split(',').map(bracketed);
+      if (!items.some((item) => ENCRYPTED_WORDS.has(item))) return false;
+      // Nobody types `[encrypted, signature valid]`.
+      if (items.length > 1) return !items.every((item) => STATUS_TAG_WORDS.has(item));
+      // The gateway puts its tag first, and a reply puts its prefix before that.
+      const before = subject.slice(0, index).trim();
+      const isAppended = index + tag.length === subject.length && !/[:\]]$/.test(before);
+      return before === '' || isAppended || !(isReply || REPLY_PREFIX.test(before));
+    },
+  );
+  return isTyped ? [...words, TYPED_TAG] : words;
+}
