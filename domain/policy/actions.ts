@@ -145,7 +145,7 @@ const CARDINALITY: Readonly<Record<Action['do'], 'alone' | 'once' | 'often' | 'b
   acknowledge: 'beside',
   alert: 'beside',
 };
-const TERMINAL_ACTIONS: readonly Action['do'][] = ['backToSender', 'hold', 'delete'];
+export const TERMINAL_ACTIONS: readonly Action['do'][] = ['backToSender', 'hold', 'delete'];
 
 /** Whether the pass forwards the message instead of delivering it to the original recipient. */
 export const isRedirected = ({ actions }: Pass): boolean =>

@@ -3,11 +3,12 @@
  * has content that has not been or cannot be inspected. Pure.
  *
  * Conditions on such facts are three-valued. `not` leaves `perhaps` unchanged, so an unknown fact never counts for or
- * against a rule.
+ * against a rule. A rule that the message asks for is combined with each candidate after it (combine-rules.ts).
  */
 
 import { attachmentMatch, hasUnknownFiles } from './attachment-condition.ts';
-import { type CompiledRule, type CompiledRuleSet, isSkipped } from './compile.ts';
+import { combineRules } from './combine-rules.ts';
+import { type CompiledRule, type CompiledRuleSet, chooseRule, isSkipped } from './compile.ts';
 import { type Condition, compileCondition } from './condition.ts';
 import type { PartialMatch } from './condition-kind.ts';
 import { type ContentSearch, contentTest } from './content-condition.ts';
@@ -44,12 +45,22 @@ export interface CandidateRules {
   readonly doubts: readonly ContentSearch[];
 }
 
-/** False for nearly all messages, unless rules test content: the first matching rule is then certain. */
-export const hasUnknownFacts = (
+/** True for nearly all messages, unless rules test content. Otherwise the decision needs `candidateRules`. */
+export function firstMatchDecides(
   ruleSet: CompiledRuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
-): boolean =>
+  overriddenRules: readonly string[],
+): boolean {
+  if (hasUnknownFacts(ruleSet, mail, recipient)) return false;
+  const first = ruleSet.testsRequests && chooseRule(ruleSet, mail, recipient, overriddenRules);
+  return !first || !isRequested(first, mail, recipient);
+}
+
+const isRequested = ({ requests }: CompiledRule, mail: MailFacts, recipient: RecipientFacts): boolean =>
+  mail.zone === 'inside' && !mail.isFirstMatchOnly && requests.some((test) => test(mail, recipient));
+
+const hasUnknownFacts = (ruleSet: CompiledRuleSet, mail: MailFacts, recipient: RecipientFacts): boolean =>
   ruleSet.testsContent ||
   Boolean((recipient.senderPerson ?? mail.senderPerson)?.unknown ?? recipient.person?.unknown) ||
   hasUnknownFiles(mail, recipient) ||
@@ -65,6 +76,9 @@ export function candidateRules(
   const sides = new Set<Party>();
   const rules: CompiledRule[] = [];
   const doubts: ContentSearch[] = [];
+  /** The combination of the requested rules that certainly match. */
+  let requested: CompiledRule | undefined;
+  const perhapsRequested: CompiledRule[] = [];
   const last = (isEarly ? earlyFilter : filter)(ruleSet.rules, mail, recipient, (rule, facts) => {
     if (isSkipped(rule.rule, overriddenRules)) return 'on';
     const own: ContentSearch[] = [];
@@ -78,11 +92,20 @@ export function candidateRules(
           stops(rule) &&
           own.every(({ key }) => facts.content?.[key]);
     if (result === 'perhaps' && sides.size === 0 && isReleased) return 'on';
-    rules.push(rule);
     doubts.push(...own);
-    return result === 'always' ? 'end' : 'on';
+    const combined = requested ? combineRules(requested, rule) : rule;
+    const isRequest = isRequested(rule, mail, facts);
+    rules.push(...perhapsRequested.map((earlier) => combineRules(earlier, rule)));
+    if (result === 'perhaps') {
+      // An operator overrides the doubt by this rule's name.
+      rules.push({ ...combined, searches: rule.searches, rule: { ...combined.rule, name: rule.rule.name } });
+      if (isRequest) perhapsRequested.push(combined);
+    } else if (isRequest) requested = combined;
+    else rules.push(combined);
+    return result === 'always' && !isRequest ? 'end' : 'on';
   });
-  return { rules, endsSurely: last !== null, sides, doubts };
+  if (!last && requested) rules.push(requested);
+  return { rules, endsSurely: last !== null || requested !== undefined, sides, doubts };
 }
 
 const stops = ({ rule }: CompiledRule): boolean =>

@@ -6,7 +6,14 @@ import { serialiseFacts } from './recorded-facts.ts';
 import type { SideEffects } from './side-effects.ts';
 import { SIGN_IN_METHODS, type SignInMethod, weakestSignIn } from './sign-in-methods.ts';
 
-const STRENGTH: Readonly<Record<Method, number>> = { smime: 4, openpgp: 4, webmail: 3, pdf: 2, tls: 1 };
+/** Refines the order of protection (protection-order.ts), in which all but `tls` rank equally. */
+export const METHOD_STRENGTH: Readonly<Record<Method, number>> = {
+  smime: 4,
+  openpgp: 4,
+  webmail: 3,
+  pdf: 2,
+  tls: 1,
+};
 
 /**
  * True if `plan` delivers the same copies as `other` with at least the same protection, or if it delivers nothing and
@@ -32,7 +39,7 @@ const weakness = (methods: readonly SignInMethod[] = []): number =>
   SIGN_IN_METHODS.indexOf(weakestSignIn(methods));
 
 function isProtectedAsWell(one: Protection, other: Protection): boolean {
-  const strength = ({ encrypt }: Protection): number => (encrypt === null ? 0 : STRENGTH[encrypt]);
+  const strength = ({ encrypt }: Protection): number => (encrypt === null ? 0 : METHOD_STRENGTH[encrypt]);
   return (
     strength(one) >= strength(other) &&
     (other.encrypt === null || weakness(one.signIn) <= weakness(other.signIn)) &&

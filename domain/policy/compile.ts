@@ -4,6 +4,7 @@ import { compileCondition, singleConditionsIn } from './condition.ts';
 import type { Test } from './condition-kind.ts';
 import { type ContentSearch, contentTest } from './content-condition.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
+import { requestConditions } from './protection-requests.ts';
 import { isEnabled, type Rule } from './rule.ts';
 import { ruleFilter } from './rule-filter.ts';
 import type { RuleSet } from './rule-set.ts';
@@ -16,6 +17,10 @@ export interface CompiledRule {
   readonly matches: Test;
   /** Those of its conditions on content. */
   readonly searches: readonly ContentSearch[];
+  /** The tests by which a message asks for this rule's protection (protection-requests.ts). */
+  readonly requests: readonly Test[];
+  /** For a combination of rules (combine-rules.ts), their names. */
+  readonly combines?: readonly string[];
 }
 
 export interface CompiledRuleSet {
@@ -26,6 +31,8 @@ export interface CompiledRuleSet {
   readonly monitors: readonly CompiledRule[];
   /** Whether one of `rules` has a condition on content. */
   readonly testsContent: boolean;
+  /** Whether one of `rules` has `requests`. */
+  readonly testsRequests: boolean;
 }
 
 /** The rule set must have passed `parseRuleSet`. */
@@ -38,10 +45,17 @@ export function compileRuleSet(book: RuleSet): CompiledRuleSet {
     searches: singleConditionsIn(rule.when).flatMap((c) =>
       'content' in c ? [contentTest(c.content, definitions).search] : [],
     ),
+    requests: requestConditions(rule, book).map((request) => compileCondition(request, definitions)),
   }));
   const rules = enabled.filter(({ rule }) => !rule.monitor);
   const monitors = enabled.filter(({ rule }) => rule.monitor);
-  return { book, rules, monitors, testsContent: rules.some(({ searches }) => searches.length > 0) };
+  return {
+    book,
+    rules,
+    monitors,
+    testsContent: rules.some(({ searches }) => searches.length > 0),
+    testsRequests: rules.some(({ requests }) => requests.length > 0),
+  };
 }
 
 const filter = ruleFilter<CompiledRule>();

@@ -10,8 +10,10 @@ import {
 } from './content-template-terms.ts';
 import { partialMatch } from './partial-match.ts';
 import { isProtective } from './protection-downgrades.ts';
+import { appliesOnlyOnRequest } from './protection-requests.ts';
 import { decides, type Rule } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
+import { encryptsBounces, protectionLosses } from './weakened-rules.ts';
 
 export const CONTENT_TEMPLATES = ['health', 'finance', 'legal'] as const;
 export type ContentTemplate = (typeof CONTENT_TEMPLATES)[number];
@@ -97,7 +99,14 @@ export function withContentTemplate(
       },
     ],
   };
-  const next = outgoing.find((other) => !isProtective(other)) ?? outgoing.find(takesAllOutgoing);
+  const weakensIt = (other: Rule): boolean =>
+    !encryptsBounces(other) &&
+    !appliesOnlyOnRequest(other, ruleSet) &&
+    other.passes.length === 1 &&
+    protectionLosses(other, rule).length > 0 &&
+    protectionLosses(rule, other).length === 0;
+  const next =
+    outgoing.find((other) => !isProtective(other) || weakensIt(other)) ?? outgoing.find(takesAllOutgoing);
   return { ...rest, lists, rules: rules.toSpliced(next ? rules.indexOf(next) : rules.length, 0, rule) };
 }
 

@@ -41,12 +41,15 @@ export function decideAndRecord(
   return { view: recording, plans: decide(ruleSetFor, withLowerCaseHeaders(recording)) };
 }
 
-export const serialiseDecision = (record: DecisionRecord): string => serialiseFacts(record);
+export const serialiseDecision = (record: DecisionRecord): string =>
+  serialiseFacts({ ...record, combinesRules: true });
 
 /** Function-valued facts throw `NotRecorded` for arguments that were not recorded. */
 export function parseDecision(text: string): DecisionRecord {
-  const record = parseFacts(text) as DecisionRecord;
-  return { ...record, view: withLowerCaseHeaders(record.view) };
+  const { combinesRules, ...record } = parseFacts(text) as DecisionRecord & { combinesRules?: true };
+  const { view } = record;
+  const mail = combinesRules ? view.mail : { ...view.mail, isFirstMatchOnly: true };
+  return { ...record, view: withLowerCaseHeaders({ ...view, mail }) };
 }
 
 /** Records each header field under its lower-case name, however a rule spells it. */

@@ -43,15 +43,17 @@ export interface EvaluatedRule {
 /** Header fields from outside can be very long, and the beginning is enough. */
 const VALUE_CHARS_MAX = 300;
 
-/** Evaluates the enabled rules up to and including the one that decides. */
+/** Evaluates the enabled rules up to and including the one that decides. If rules were combined, `decidedBy` is not the first match. */
 export function explainRules(
   ruleSet: RuleSet,
   mail: MailFacts,
   recipient: RecipientFacts,
   overriddenRules: readonly string[] = [],
+  decidedBy: string | null = null,
 ): EvaluatedRule[] {
   const evaluated: EvaluatedRule[] = [];
   const definitions = definitionsOf(ruleSet);
+  let isReached = decidedBy === null;
   for (const rule of ruleSet.rules.filter(isEnabled)) {
     const when = evaluate(rule.when, mail, recipient, definitions);
     const skipped = isSkipped(rule, overriddenRules);
@@ -62,7 +64,8 @@ export function explainRules(
       when,
       ...(rule.monitor && { isMonitor: true }),
     });
-    if (when.holds && !skipped && !rule.monitor) break;
+    isReached ||= rule.name === decidedBy;
+    if (isReached && when.holds && !skipped && !rule.monitor) break;
   }
   return evaluated;
 }

@@ -8,7 +8,7 @@
  */
 
 import { hasUnknownFiles } from './attachment-condition.ts';
-import { candidateRules, hasUnknownFacts } from './candidate-rules.ts';
+import { candidateRules, firstMatchDecides } from './candidate-rules.ts';
 import { protectsAsWell } from './compare-plans.ts';
 import type { CompiledRule, CompiledRuleSet } from './compile.ts';
 import { personOf } from './directory-conditions.ts';
@@ -26,19 +26,20 @@ export function planUnderUncertainty(
   overriddenRules: readonly string[] = [],
   others: ReadonlyMap<string, RecipientFacts> = new Map(),
 ): RecipientPlan {
-  if (!hasUnknownFacts(ruleSet, mail, recipient))
+  if (firstMatchDecides(ruleSet, mail, recipient, overriddenRules))
     return planRecipient(ruleSet, mail, recipient, overriddenRules, others);
   const planBy = (rules: readonly CompiledRule[]): RecipientPlan =>
     planRecipient({ ...ruleSet, rules }, mail, recipient, overriddenRules, others);
   const { rules, endsSurely, sides, doubts } = candidateRules(ruleSet, mail, recipient, overriddenRules);
   const [unknown] = [...sides].flatMap((side) => personOf(side, mail, recipient).unknown ?? []);
-  if (!unknown && doubts.length === 0 && !hasUnknownFiles(mail, recipient)) return planBy(ruleSet.rules);
-  const plans = rules.map((rule) => planBy([{ ...rule, matches: () => true }]));
+  const isCertain = !unknown && doubts.length === 0 && !hasUnknownFiles(mail, recipient);
+  if (isCertain && !rules.some(({ combines }) => combines)) return planBy(ruleSet.rules);
+  const plans = rules.map((rule) => withCombination(planBy([{ ...rule, matches: () => true }]), rule));
   if (!endsSurely) plans.push(planBy([]));
   const [first, ...rest] = plans;
   if (first && rest.every((other) => effectOf(other) === effectOf(first))) return first;
   const candidates = [
-    ...rules.map(({ rule }) => `'${rule.name}'`),
+    ...new Set(rules.map(({ rule }) => `'${rule.name}'`)),
     ...(endsSurely ? [] : [reason('step.orNoRule')]),
   ];
   const isSearched = doubts.every(({ key }) => recipient.content?.[key]);
@@ -66,6 +67,13 @@ export function planUnderUncertainty(
     inDoubt,
     reasons: [...(first?.reasons.slice(0, 1) ?? []), reason('step.undecided', params)],
   };
+}
+
+function withCombination(plan: RecipientPlan, { combines }: CompiledRule): RecipientPlan {
+  if (!combines) return plan;
+  // After the first two steps, which give the direction and the rule.
+  const step = reason('step.combined', { rules: combines.map((name) => `'${name}'`) });
+  return { ...plan, reasons: plan.reasons.toSpliced(2, 0, step) };
 }
 
 /** The pipeline makes every search that a decision needs, so only earlier evaluations find one missing. */

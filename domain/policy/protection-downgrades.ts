@@ -8,6 +8,7 @@ import { type Condition, commandsIn } from './condition.ts';
 import { partialMatch } from './partial-match.ts';
 import { reason } from './reasons.ts';
 import type { Rule } from './rule.ts';
+import { conjuncts, excludes } from './rule-overlap.ts';
 import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 
 const NONE: ReadonlySet<string> = new Set();
@@ -68,24 +69,4 @@ const protects = ({ actions }: Pass): boolean =>
   );
 
 const isEncryptedAlready = (when: Condition): boolean =>
-  partsOf(when).some((part) => 'isEncrypted' in part && part.isEncrypted);
-
-/** Whether the two conditions require different values of the same fact. */
-function excludes(one: Condition, other: Condition): boolean {
-  const others = partsOf(other);
-  return partsOf(one).some((part) =>
-    others.some((second) => {
-      const [[kind, value] = [], [otherKind, otherValue] = []] = [
-        Object.entries(part),
-        Object.entries(second),
-      ].map(([entry]) => entry ?? []);
-      if ('not' in second && JSON.stringify(second.not) === JSON.stringify(part)) return true;
-      if ('not' in part && JSON.stringify(part.not) === JSON.stringify(second)) return true;
-      const isSingleValued =
-        typeof value === 'boolean' || ['direction', 'priority', 'sensitivity'].includes(String(kind));
-      return kind === otherKind && isSingleValued && value !== otherValue;
-    }),
-  );
-}
-
-const partsOf = (c: Condition): Condition[] => ('all' in c ? c.all.flatMap(partsOf) : [c]);
+  conjuncts(when).some((part) => 'isEncrypted' in part && part.isEncrypted);

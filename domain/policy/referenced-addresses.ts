@@ -1,6 +1,6 @@
 /** Addresses that a rule names besides the recipients: forwarding targets and alert recipients. Pure. */
 import { parseMailbox } from '#domain/formats/address/address.ts';
-import { candidateRules, hasUnknownFacts } from './candidate-rules.ts';
+import { candidateRules, firstMatchDecides } from './candidate-rules.ts';
 import { type CompiledRuleSet, chooseRule } from './compile.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
 import { isEnabled } from './rule.ts';
@@ -23,9 +23,9 @@ export function referencedAddresses(
   overriddenRules: readonly string[],
   actionNames: readonly ('forward' | 'alert')[] = ['forward', 'alert'],
 ): string[] {
-  const rules = hasUnknownFacts(ruleSet, mail, recipient)
-    ? candidateRules(ruleSet, mail, recipient, overriddenRules).rules
-    : [chooseRule(ruleSet, mail, recipient, overriddenRules)];
+  const rules = firstMatchDecides(ruleSet, mail, recipient, overriddenRules)
+    ? [chooseRule(ruleSet, mail, recipient, overriddenRules)]
+    : candidateRules(ruleSet, mail, recipient, overriddenRules).rules;
   const actions = rules.flatMap((one) => one?.rule.passes.flatMap((pass) => pass.actions) ?? []);
   return addressesIn(
     actions.flatMap((action) =>

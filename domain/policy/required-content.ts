@@ -36,7 +36,7 @@ export const requiredSearches: Searches = (ruleSet, mail, recipient, overriddenR
       !ruleSet.book.commandsMayUnprotect &&
       (searches.length > 0 ||
         leavesUnencrypted(planUnderUncertainty(ruleSet, mail, facts, overriddenRules), mail, facts));
-    return mayIgnoreCommands ? [...searches, ...searchesFor(withoutCommands(mail))] : searches;
+    return mayIgnoreCommands ? [...new Set([...searches, ...searchesFor(withoutCommands(mail))])] : searches;
   });
 };
 

@@ -4,6 +4,7 @@ import { CONTENT_TEMPLATES } from '#domain/policy/content-templates.ts';
 import { type CoverageGap, coverageGaps, describeGap } from '#domain/policy/coverage.ts';
 import { formatReason, formatResult } from '#domain/policy/reasons.ts';
 import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import { isWeakeningWarning } from '#domain/policy/weakened-rules.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Api, Output } from '#node/admin/client/api.ts';
 import { ruleSourceOf } from '#node/admin/features/policy/rules/rule-source.ts';
@@ -45,6 +46,9 @@ async function withVersion(
   return { organisation, version, reason };
 }
 
+const formatWarning = ({ path, message }: { path: string; message: string }): string =>
+  `!  ${path}: ${printable(message)}`;
+
 export const commands: Commands = {
   'policy show': command({
     summary: 'Print the published rules as YAML',
@@ -80,8 +84,8 @@ export const commands: Commands = {
       const result = await api.policy.checkSource.mutate({ source });
       const { book, problems, doubts: warnings } = result;
       const findings = [...problems, ...warnings].map((problem) => formatProblem(file, problem));
-      // A condition that can never match does not prevent saving, but it fails a dry run.
-      if (problems.length > 0 || (dryRun && findings.length > 0)) {
+      // A condition that can never match does not prevent saving, but it fails a dry run. The order of rules may be intended.
+      if (problems.length > 0 || (dryRun && !warnings.every(isWeakeningWarning))) {
         print(result, findings);
         return false;
       }
@@ -108,11 +112,11 @@ export const commands: Commands = {
       const { comparison, lines } = await previewDraft(api, input.organisation);
       await api.policy.publish.mutate({ ...input, version });
       print(
-        { published: true, comparison },
+        { published: true, comparison, doubts: draft?.problems },
         'published',
         lines,
         comparison && lossWarnings(comparison).length > 0 && 'To undo this, run sealgate policy rollback.',
-        draft?.problems.map(({ path, message }) => `!  ${path}: ${printable(message)}`),
+        draft?.problems.map(formatWarning),
         draft?.gaps.map(describeGap),
       );
     },
@@ -133,10 +137,15 @@ export const commands: Commands = {
     args: { fromMs: arg(time) },
     options: { organisation, reason },
     async run({ api, print }, { fromMs, ...input }) {
-      const request = await withVersion(api, input);
+      const { version, draft } = await api.policy.state.query({ organisation: input.organisation });
       const { comparison, lines } = await previewDraft(api, input.organisation);
-      await api.policy.schedule.mutate({ ...request, fromMs });
-      print({ fromMs, comparison }, `the draft takes effect at ${formatTime(fromMs)} UTC`, lines);
+      await api.policy.schedule.mutate({ ...input, version, fromMs });
+      print(
+        { fromMs, comparison, doubts: draft?.problems },
+        `the draft takes effect at ${formatTime(fromMs)} UTC`,
+        lines,
+        draft?.problems.map(formatWarning),
+      );
     },
   }),
 
@@ -160,7 +169,12 @@ export const commands: Commands = {
       }
       need(input.reason, 'reason');
       await api.policy.undo.mutate(await withVersion(api, input));
-      print({ undone: true }, 'the previous rules are in effect again');
+      const { published } = await api.policy.state.query({ organisation: input.organisation });
+      print(
+        { undone: true },
+        'the previous rules are in effect again',
+        published?.problems.map(formatWarning),
+      );
     },
   }),
 

@@ -120,7 +120,8 @@ describe('a condition on content', () => {
         [],
       ).length;
     assert.equal(count([secure, rule('x', ibans('hold'), ENCRYPT)]), 1);
-    assert.equal(count([secure, rule('x', ibans('hold'), ENCRYPT)], ['secure']), 0);
+    assert.equal(count([secure, rule('x', ibans('hold'), HOLD)], ['secure']), 1);
+    assert.equal(count([rule('all', { direction: 'outgoing' }, ENCRYPT), rule('x', ibans('hold'), HOLD)]), 0);
     assert.equal(count([rule('x', incoming, HOLD)]), 0);
     assert.equal(count([rule('x', ibans('hold'), HOLD, { disabled: true })]), 0);
   });

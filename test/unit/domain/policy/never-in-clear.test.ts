@@ -5,6 +5,7 @@ import * as fc from 'fast-check';
 import { compileRuleSet } from '#domain/policy/compile.ts';
 import { decide } from '#domain/policy/decide.ts';
 import { isSignMethod, type MailFacts, type RecipientFacts } from '#domain/policy/facts.ts';
+import { isOwnPass } from '#domain/policy/rule-actions.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { fuzzSeed } from '../../../support/fault/mutation.ts';
 import { randomBook, randomMail, randomRecipient } from './random-rule-set.ts';
@@ -39,8 +40,13 @@ describe('a message whose rule requires encryption', () => {
       // The sender's client has already encrypted it, or an operator wants meeting requests to be readable.
       const isLifted = mail.isCalendar && read.book.meetingRequests !== 'encrypted';
       if (!rule || mail.isEncrypted || isLifted) return;
+      const isCombined = plan.reasons.some(
+        (step) => typeof step !== 'string' && step.code === 'step.combined',
+      );
       for (const [index, copy] of plan.copies.entries()) {
-        const pass = rule.passes[index];
+        // Combined rules share only the recipient's own copy.
+        if (isCombined && copy.deliverTo !== recipient.address) continue;
+        const pass = isCombined ? rule.passes.find(isOwnPass) : rule.passes[index];
         assert.ok(pass, 'each copy is one of a pass');
         if (!demandsEncryption(pass)) continue;
         demanded += 1;

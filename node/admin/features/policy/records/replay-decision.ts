@@ -73,16 +73,26 @@ export function replayDecision(
       ...describeReasons(reasons),
       ...describePlan(now!),
       differences: differencesOf(original, now!, trace),
-      asked: evaluatedRules(ruleSet.book, { ...view, mail: effectiveFacts(view.mail, now!) }, recipient),
+      asked: evaluatedRules(
+        ruleSet.book,
+        { ...view, mail: effectiveFacts(view.mail, now!) },
+        recipient,
+        rule,
+      ),
     };
   });
 }
 
-function evaluatedRules(ruleSet: RuleSet, view: DecisionView, recipient: RecipientFacts): EvaluatedRule[] {
+function evaluatedRules(
+  ruleSet: RuleSet,
+  view: DecisionView,
+  recipient: RecipientFacts,
+  decidedBy: string | null,
+): EvaluatedRule[] {
   const { mail, past, isPortalCopy } = view;
   // No rules are evaluated for either of these.
   if (isPortalCopy || directionOf(mail.zone, recipient.isOurs) === 'relay') return [];
-  return explainRules(ruleSet, mail, recipient, past);
+  return explainRules(ruleSet, mail, recipient, past, decidedBy);
 }
 
 /** The plan without its explanatory texts, whose wording may change between versions. */

@@ -177,7 +177,10 @@ function planFor({ compiled }: PreparedRuleSet, view: DecisionView): RecipientPl
 const withDraftContent = ({ draftContent, ...facts }: RecipientFacts): RecipientFacts =>
   draftContent ? { ...facts, content: { ...draftContent, ...facts.content } } : facts;
 
-/** The view with the subject commands that this rule set defines. */
+/** The view with the subject commands that this rule set defines, to be decided as new mail would be. */
 function viewFor({ commands }: PreparedRuleSet, view: DecisionView): DecisionView {
-  return { ...view, mail: { ...view.mail, commands: commandsGiven(view.wordsGiven, commands) } };
+  return {
+    ...view,
+    mail: { ...view.mail, commands: commandsGiven(view.wordsGiven, commands), isFirstMatchOnly: false },
+  };
 }

@@ -143,7 +143,7 @@ export async function dryRunMessage(
       reasons:
         direction === 'relay'
           ? []
-          : explainRules(ruleSet, effectiveFacts(facts, plan), recipient).map(ruleResult),
+          : explainRules(ruleSet, effectiveFacts(facts, plan), recipient, [], plan.rule).map(ruleResult),
       ...(plan.content && { content: plan.content.findings }),
       copies: await dryRunCopies(plan, { ...deps, ruleSet }),
       ...describePlan(plan),

@@ -9,6 +9,7 @@ import { type CoverageGap, coverageGaps } from '#domain/policy/coverage.ts';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { firstProblem, parseRuleSet, type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
 import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
+import { weakenedRules } from '#domain/policy/weakened-rules.ts';
 import de from '#locales/de/conditions.json' with { type: 'json' };
 import en from '#locales/en/conditions.json' with { type: 'json' };
 import nl from '#locales/nl/conditions.json' with { type: 'json' };
@@ -80,7 +81,7 @@ function analyse(ruleSet: RuleSet, names: DirectoryNames): RuleSetAnalysis {
   const known = analysed.get(ruleSet);
   if (known?.names === names) return known.made;
   const read = parseRuleSet(ruleSet, names);
-  const problems = 'problems' in read ? read.problems : read.doubts;
+  const problems = 'problems' in read ? read.problems : [...read.doubts, ...weakenedRules(ruleSet)];
   const made = { source: ruleSourceOf(ruleSet), problems, gaps: coverageGaps(ruleSet) };
   analysed.set(ruleSet, { names, made });
   return made;

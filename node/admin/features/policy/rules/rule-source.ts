@@ -3,6 +3,7 @@ import { stringify } from 'yaml';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
+import { weakenedRules } from '#domain/policy/weakened-rules.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 
 const PROBLEMS_MAX = 100; // Nobody fixes more at once.
@@ -44,7 +45,11 @@ export function readRuleSource(source: string, names: DirectoryNames): RuleSourc
     const numbers = yaml.warnings
       .slice(0, PROBLEMS_MAX)
       .map(({ line, key, message }) => ({ line, path: key, message }));
-    return { book: read.book, problems: [], doubts: [...withLines(read.doubts), ...numbers] };
+    return {
+      book: read.book,
+      problems: [],
+      doubts: [...withLines([...read.doubts, ...weakenedRules(read.book)]), ...numbers],
+    };
   }
   return { book: null, problems: withLines(read.problems), doubts: [] };
 }

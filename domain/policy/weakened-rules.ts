@@ -1,0 +1,141 @@
+/**
+ * Finds rules whose protection is lost for messages that an earlier rule also matches. An exception to a general rule is
+ * deliberate, and is not reported. Pure.
+ */
+import type { Condition } from './condition.ts';
+import { DIRECTIONS } from './coverage.ts';
+import { compileOperand, type NamedLists, namedLists, splitPatterns } from './named-lists.ts';
+import { partialMatch } from './partial-match.ts';
+import { appliesOnlyOnRequest } from './protection-requests.ts';
+import { reason } from './reasons.ts';
+import { decides, type Rule } from './rule.ts';
+import { actionsNamed, deliversToRecipient, endsMessage, ownAction } from './rule-actions.ts';
+import { conjuncts, excludes, isExceptionTo } from './rule-overlap.ts';
+import type { RuleSet } from './rule-set.ts';
+import { problemAt, type RuleSetProblem } from './schema-problems.ts';
+import { stricterEncrypt, stricterScan } from './stricter-actions.ts';
+
+/** Keeps the check of thousands of rules within a second. All pairs of about 450 rules fit. */
+const COMPARISONS_MAX = 100_000;
+
+type Loss = 'stop' | 'encryption' | 'methods' | 'signIn' | 'subject' | 'scan' | 'alert';
+
+/** A requested rule gains these from a later rule without any change to what it says itself. */
+const ADDITIONS: readonly Loss[] = ['subject', 'scan', 'alert'];
+
+/** What `later` demands and `earlier` does not provide. */
+export function protectionLosses(earlier: Rule, later: Rule): Loss[] {
+  if (!deliversToRecipient(earlier)) return [];
+  if (!deliversToRecipient(later)) return later.passes.some(endsMessage) ? ['stop'] : [];
+  const losses = encryptionLosses(earlier, later);
+  const [ownScan] = actionsNamed(earlier.passes, 'scan');
+  const [scan] = actionsNamed(later.passes, 'scan');
+  if (scan && (!ownScan || JSON.stringify(stricterScan(ownScan, scan)) !== JSON.stringify(ownScan)))
+    losses.push('scan');
+  const alerted = ({ passes }: Rule): string[] => actionsNamed(passes, 'alert').flatMap(({ to }) => to);
+  if (alerted(later).some((address) => !alerted(earlier).includes(address))) losses.push('alert');
+  return losses;
+}
+
+function encryptionLosses(earlier: Rule, later: Rule): Loss[] {
+  const own = ownAction(earlier, 'encrypt');
+  const demanded = ownAction(later, 'encrypt');
+  if (!demanded || requires(earlier, 'isEncrypted')) return [];
+  if (!own || (own.otherwise === 'clear' && demanded.otherwise !== 'clear')) return ['encryption'];
+  const stricter = stricterEncrypt(own, demanded, true);
+  const losses: Loss[] = [];
+  if (own.methods.some((method) => !stricter.methods.includes(method))) losses.push('methods');
+  if (stricter.signIn !== own.signIn) losses.push('signIn');
+  if (stricter.headers !== own.headers) losses.push('subject');
+  return losses;
+}
+
+const requires = ({ when }: Rule, fact: 'isEncrypted' | 'isBounce' | 'nullSender'): boolean =>
+  conjuncts(when).some((part) => fact in part && Object.values(part)[0] === true);
+
+/** The rule that every template starts with. It must come first, because a bounce cannot be bounced. */
+export const encryptsBounces = (rule: Rule): boolean =>
+  (requires(rule, 'isBounce') || requires(rule, 'nullSender')) &&
+  ownAction(rule, 'encrypt')?.otherwise === 'hold';
+
+/** At most one warning for each earlier rule. */
+export function weakenedRules(ruleSet: RuleSet): RuleSetProblem[] {
+  const lists = namedLists(ruleSet.lists);
+  const rules = [...ruleSet.rules.entries()].filter(([, rule]) => decides(rule));
+  const reach = Math.ceil((2 * COMPARISONS_MAX) / rules.length);
+  return rules.flatMap(([index, earlier], position) => {
+    const isRequested = appliesOnlyOnRequest(earlier, ruleSet);
+    if (encryptsBounces(earlier) || isOptOutCommand(earlier)) return [];
+    const mayOverlap = overlapTest(earlier.when, lists);
+    for (const [, later] of rules.slice(position + 1, position + 1 + reach)) {
+      if (!mayOverlap(later.when)) continue;
+      const losses = protectionLosses(earlier, later).filter(
+        (loss) => !isRequested || !ADDITIONS.includes(loss),
+      );
+      if (losses.length === 0 || isExceptionTo(earlier.when, later.when)) continue;
+      const why = reason(isRequested ? 'problem.weakens.combined' : 'problem.weakens.hidden', {
+        weak: earlier.name,
+        strong: later.name,
+        losses: losses.map((loss) => reason(`problem.weakens.loss.${loss}`)),
+      });
+      return [problemAt(`rules.${index}.when`, why)];
+    }
+    return [];
+  });
+}
+
+export const isWeakeningWarning = ({ messageCode }: Pick<RuleSetProblem, 'messageCode'>): boolean =>
+  typeof messageCode === 'object' && messageCode.code.startsWith('problem.weakens.');
+
+/** protection-downgrades.ts reports these, unless the rule set allows them. */
+const isOptOutCommand = (rule: Rule): boolean =>
+  conjuncts(rule.when).some((part) => 'command' in part) &&
+  (ownAction(rule, 'encrypt')?.otherwise ?? 'clear') === 'clear';
+
+/**
+ * If both rules name senders, or recipients, they overlap only if the earlier rule covers one that the later rule names.
+ * Otherwise they are unrelated, or the earlier one is an exception, such as one address within a domain.
+ */
+function overlapTest(earlier: Condition, lists: NamedLists): (later: Condition) => boolean {
+  const directions = DIRECTIONS.filter((direction) => partialMatch(earlier, { direction }) !== 'never');
+  const matchers = addressConditions(earlier).map(({ kind, patterns }) => ({
+    kind,
+    matches: compileOperand(patterns, 'address', lists),
+  }));
+  const coversAny = ({ kind, patterns }: AddressCondition): boolean =>
+    matchers.every(
+      (own) =>
+        own.kind !== kind ||
+        sampleAddresses(patterns, lists).some((address) => address === null || own.matches(address)),
+    );
+  return (later) =>
+    addressConditions(later).every(coversAny) &&
+    directions.some((direction) => partialMatch(later, { direction }) !== 'never') &&
+    !excludes(earlier, later);
+}
+
+interface AddressCondition {
+  readonly kind: 'sender' | 'recipient';
+  readonly patterns: string | readonly string[];
+}
+
+const addressConditions = (when: Condition): AddressCondition[] =>
+  conjuncts(when).flatMap((part): AddressCondition[] => {
+    if ('sender' in part) return [{ kind: 'sender', patterns: part.sender }];
+    return 'recipient' in part ? [{ kind: 'recipient', patterns: part.recipient }] : [];
+  });
+
+const SAMPLES_PER_LIST_MAX = 100;
+
+/** One address that each pattern matches, or null for a regular expression. */
+function sampleAddresses(patterns: string | readonly string[], lists: NamedLists): (string | null)[] {
+  const { names, own } = splitPatterns(patterns, 'address', lists);
+  const listed = names.flatMap((name) => lists.written[name]?.slice(0, SAMPLES_PER_LIST_MAX) ?? []);
+  return [...own, ...listed]
+    .flatMap((text) => text.match(/[^\s,;<>]+/g) ?? [])
+    .map((pattern) => {
+      if (pattern.startsWith('/')) return null;
+      const literal = pattern.replace(/[*?]|^(?=[.@])/g, 'x');
+      return literal.includes('@') ? literal : `x@${literal}`;
+    });
+}
