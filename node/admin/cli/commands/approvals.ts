@@ -66,10 +66,10 @@ export const commands: Commands = {
           id: (r) => r.id.slice(0, SHORT_ID_LENGTH),
           state: (r) => (r.state === 'ended' ? 'expired' : r.state),
           action: (r) => r.act,
-          subject: (r) =>
-            r.act === 'decrypt-archive'
-              ? archiveSubject(r.about)
-              : (r.about.procedure ?? Object.values(r.about).join(' ')),
+          subject: ({ act, about: { change: _, ...about } }) =>
+            act === 'decrypt-archive'
+              ? archiveSubject(about)
+              : (about.procedure ?? Object.values(about).join(' ')),
           'requested by': (r) => r.askedBy,
           reason: (r) => r.reason,
           expires: (r) => formatTime(r.untilMs),

@@ -14,6 +14,8 @@
 import { hash } from 'node:crypto';
 import { lineDifference } from '#node/admin/audit/line-difference.ts';
 
+export const CHANGE_CHARS_MAX = 300_000; // With the stored input, the request still fits in one event.
+
 /** `commands.password` is the name of a subject command. */
 const SECRET_FIELD = /(?:(?<!commands\.)password|passphrase|secret|token|identity|pem|(?<!signing)key)$/i;
 const FILE_FIELD = /base64$/i;
@@ -91,6 +93,10 @@ function fieldLines(label: string, path: string, value: unknown): string[] {
   if (fields.length === 0) return [`${label}: ${textOf(path, value)}`];
   return [`${label}:`, ...fields.map((line) => `  ${line}`)];
 }
+
+/** The lines of a field that is added (`+`), removed (`-`) or only shown. None if `value` is undefined. */
+export const markedField = (mark: '+' | '-' | ' ', label: string, value: unknown): string[] =>
+  fieldLines(labelOf(label), '', value).map((line) => `${mark} ${line}`);
 
 /** A field, or one item of a list. */
 interface Entry {

@@ -9,6 +9,7 @@ import texts from '#locales/en/admin/access.json' with { type: 'json' };
 import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { CHANGE_CHARS_MAX } from '#node/admin/server/api/change-text.ts';
 import { exposedAction } from '#node/admin/server/api/procedure-meta.ts';
 import { awaitReadModels, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
@@ -16,7 +17,6 @@ import type { KnownApproval } from '#projections/approvals.ts';
 import { notifyUser } from './notify-user.ts';
 import { type GuardedAction, withApproval, withoutApproval } from './require-approval.ts';
 
-const CHANGE_CHARS_MAX = 300_000; // With the stored input, the request still fits in one event.
 const ALERT_MS = 12 * HOUR_MS; // Resolved before a reminder is due.
 
 export type GuardService = ReturnType<typeof guardService>;

@@ -32,6 +32,8 @@ export interface GuardedAction {
   readonly about: Readonly<Record<string, string>>;
   /** Any other input that determines the action. Only its digest is recorded. */
   readonly exactly?: unknown;
+  /** Supplies `about.change` for a new request. It is not part of the digest, so `exactly` must determine it. */
+  readonly describeChange?: () => string;
   /** Stored with the request, for `approvals.carryOut`. */
   readonly call?: { readonly procedure: string; readonly input: string } | undefined;
 }
@@ -73,7 +75,7 @@ export async function requestApproval(
 ): Promise<string | null> {
   await awaitReadModels(deps).catch(throwRefusal);
   const { approvals } = deps.models;
-  const { act, about, call } = action;
+  const { act, call, describeChange } = action;
   if (!approvals.isDemandedFor(act)) return null;
   if (by.actor.startsWith('token/') && accountableActor(by.actor) === 'cli')
     throw new AdminRefusal(
@@ -94,6 +96,7 @@ export async function requestApproval(
   if (approved) return approved.facts.approvalId;
   const approvalId = ownRequests[0]?.facts.approvalId ?? randomUUID();
   if (ownRequests.length === 0) {
+    const about = { ...action.about, ...(describeChange && { change: describeChange() }) };
     const command = { type: 'AskApproval', approvalId, act, about, digest, call, by: by.actor } as const;
     await perform(deps, approvalDecider, approvalStream(approvalId), command, metaForStep(by, 'ask'));
   }

@@ -4,6 +4,7 @@
  */
 
 import { decodeEvent } from '#domain/kernel/decider.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import { directionOf } from '#domain/policy/facts.ts';
 import { formatReason, reason } from '#domain/policy/reasons.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
@@ -21,6 +22,7 @@ import { knownOrganisation, perform, type ServiceDeps } from '#node/admin/server
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SavedRuleSet } from '#projections/policy.ts';
+import { describeRuleChange } from './describe-rule-change.ts';
 import type { DryRuns } from './dry-runs.ts';
 import { requireKnownRoutes, routeNamesFor } from './named-routes.ts';
 import type { DryRunDecision, DryRunFile, DryRunMail, RuleSetOwner, RuleSetState } from './policy-types.ts';
@@ -72,7 +74,14 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
       const next = command.type === 'UndoRuleBook' ? await before({ organisation }) : saved.draft?.book;
       if (next) requireKnownRoutes(next, routeNames({ organisation }));
       const details = { ...about, ...(organisation && { organisation }) };
-      const action = { act: 'publish-rules', about: details, exactly: { stream, version } } as const;
+      const current = (saved.published ?? policy.published)?.book ?? DEFAULT_RULE_SET;
+      const describeChange = (): string => describeRuleChange(current, next ?? current);
+      const action = {
+        act: 'publish-rules',
+        about: details,
+        exactly: { stream, version },
+        describeChange,
+      } as const;
       await withApproval(deps, action, by, run);
     }
   };

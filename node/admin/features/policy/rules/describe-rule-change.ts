@@ -1,0 +1,161 @@
+/** Describes a change of the rule set for its approver, in the format of change-text.ts. Recipients of mail come first. Pure. */
+import { diffArrays } from 'diff';
+import { stringify } from 'yaml';
+import { canonicalJson } from '#domain/kernel/canonical-json.ts';
+import { decides, type Rule } from '#domain/policy/rule.ts';
+import { actionsNamed } from '#domain/policy/rule-actions.ts';
+import { excludes } from '#domain/policy/rule-overlap.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { weakenedRules } from '#domain/policy/weakened-rules.ts';
+import { CHANGE_CHARS_MAX, markedField } from '#node/admin/server/api/change-text.ts';
+
+const DEFINITION_LABELS = { lists: 'List', commands: 'Command', days: 'Days' } as const;
+
+export function describeRuleChange(before: RuleSet, after: RuleSet): string {
+  const known = new Set(weakenedRules(before).map(({ message }) => message));
+  const warnings = weakenedRules(after).filter(({ message }) => !known.has(message));
+  const definitions = changedDefinitions(before, after);
+  const lines = [
+    ...recipientLines(before.rules, after.rules, definitions),
+    ...warnings.flatMap(({ message }) => markedField(' ', 'Warning', message)),
+    ...optionLines(before, after),
+    ...ruleLines(before.rules, after.rules),
+    ...definitions.flatMap(({ label, removed, added }) => [
+      ...(removed.length > 0 ? markedField('-', label, removed.join(', ')) : []),
+      ...(added.length > 0 ? markedField('+', label, added.join(', ')) : []),
+    ]),
+  ];
+  const text = (lines.length > 0 ? lines : markedField(' ', 'Rules', 'unchanged')).join('\n');
+  if (text.length <= CHANGE_CHARS_MAX) return text;
+  const notice = 'This change is too large to show in full. Review the rest on the Policy page.';
+  return [
+    ...markedField(' ', 'Incomplete', notice),
+    `${text.slice(0, CHANGE_CHARS_MAX).toWellFormed()}…`,
+  ].join('\n');
+}
+
+/** As in a rule file, on one line. */
+const inline = (value: unknown): string =>
+  stringify(value, {
+    collectionStyle: 'flow',
+    flowCollectionPadding: false,
+    lineWidth: 0,
+    aliasDuplicateObjects: false,
+  }).trim();
+
+const conditionText = ({ when }: Rule): string => inline(when).slice(1, -1);
+
+/** Where the rule sends mail, or news of it, other than to the recipient. */
+const destinations = ({ passes }: Rule): string[] => [
+  ...actionsNamed(passes, 'forward').flatMap(({ to }) =>
+    to.map((address) => `${address} (forwarded messages)`),
+  ),
+  ...passes.flatMap(({ deliverTo }) => (deliverTo === undefined ? [] : [`${deliverTo} (copies)`])),
+  ...actionsNamed(passes, 'route').map(({ via }) => `the server of the route '${via}'`),
+  ...actionsNamed(passes, 'alert').flatMap(({ to }) => to.map((address) => `${address} (alerts)`)),
+];
+
+/** An unchanged rule also gets more mail if a list changes, or if an earlier rule no longer takes that mail. */
+function recipientLines(
+  before: readonly Rule[],
+  after: readonly Rule[],
+  definitions: readonly ChangedDefinition[],
+): string[] {
+  const oldRules = before.filter(decides);
+  const newRules = after.filter(decides);
+  const positions = new Map(newRules.map((rule, index) => [canonicalJson(rule), index]));
+  const usesChangedDefinition = ({ when }: Rule): boolean =>
+    definitions.some(({ name }) => JSON.stringify(when).toLowerCase().includes(name.toLowerCase()));
+  /** For each old rule, its new position, or Infinity if it has changed in any way. */
+  const newPositions = oldRules.map((rule) =>
+    usesChangedDefinition(rule) ? Infinity : (positions.get(canonicalJson(rule)) ?? Infinity),
+  );
+  const added: string[] = [];
+  const widened: string[] = [];
+  for (const [position, rule] of newRules.entries())
+    for (const destination of new Set(destinations(rule))) {
+      const text = `${destination}, by the rule '${rule.name}', if ${conditionText(rule)}`;
+      const oldPosition = oldRules.findIndex(({ name }) => name === rule.name);
+      const old = oldRules[oldPosition];
+      const yieldsMail = (other: Rule, index: number): boolean =>
+        newPositions[index]! > position && (other === old || !excludes(other.when, rule.when));
+      if (!old || !destinations(old).includes(destination))
+        added.push(...markedField('+', 'New recipient of mail', text));
+      else if (oldRules.slice(0, oldPosition + 1).some(yieldsMail))
+        widened.push(...markedField(' ', 'May receive more mail', text));
+    }
+  return [...added, ...widened];
+}
+
+/** Each rule that is added, removed, changed or moved, in full. */
+function ruleLines(before: readonly Rule[], after: readonly Rule[]): string[] {
+  const names = (rules: readonly Rule[]): string[] => rules.map(({ name }) => name);
+  const order = diffArrays(names(before), names(after));
+  const inPlace = new Set(order.flatMap(({ added, removed, value }) => (added || removed ? [] : value)));
+  const oldFields = ruleFields(before);
+  const newFields = ruleFields(after);
+  return [...new Set([...names(after), ...names(before)])].flatMap((name) => {
+    const old = oldFields.get(name);
+    const current = newFields.get(name);
+    if (
+      inPlace.has(name) &&
+      canonicalJson({ ...old, position: 0 }) === canonicalJson({ ...current, position: 0 })
+    )
+      return [];
+    return [...markedField('-', `Rule '${name}'`, old), ...markedField('+', `Rule '${name}'`, current)];
+  });
+}
+
+function ruleFields(rules: readonly Rule[]): Map<string, object> {
+  return new Map(
+    rules.map((rule, index) => [
+      rule.name,
+      {
+        condition: conditionText(rule),
+        pass: rule.passes.map(({ deliverTo, actions }) => {
+          const steps = actions.map(({ do: name, ...options }) =>
+            Object.keys(options).length > 0 ? `${name} ${inline(options)}` : name,
+          );
+          return `${deliverTo === undefined ? '' : `to ${deliverTo}: `}${steps.join('; ')}`;
+        }),
+        position: index + 1,
+        state: rule.disabled ? 'disabled' : rule.monitor ? 'monitor mode' : 'enabled',
+      },
+    ]),
+  );
+}
+
+function optionLines(before: RuleSet, after: RuleSet): string[] {
+  const keys = Object.keys({ ...before, ...after }) as (keyof RuleSet)[];
+  return keys
+    .filter((key) => key !== 'rules' && !(key in DEFINITION_LABELS))
+    .flatMap((key) => {
+      const [old, current] = [before[key], after[key]].map((value) =>
+        value === undefined ? '(default)' : inline(value),
+      );
+      return old === current
+        ? []
+        : [...markedField('-', `Option ${key}`, old), ...markedField('+', `Option ${key}`, current)];
+    });
+}
+
+interface ChangedDefinition {
+  readonly name: string;
+  readonly label: string;
+  readonly removed: readonly string[];
+  readonly added: readonly string[];
+}
+
+function changedDefinitions(before: RuleSet, after: RuleSet): ChangedDefinition[] {
+  return (['commands', 'days', 'lists'] as const).flatMap((kind) =>
+    Object.keys({ ...before[kind], ...after[kind] }).flatMap((name) => {
+      const entries = ({ [kind]: defined = {} }: RuleSet): Set<string> =>
+        new Set(Object.hasOwn(defined, name) ? [defined[name] ?? []].flat() : []);
+      const removed = [...entries(before).difference(entries(after))];
+      const added = [...entries(after).difference(entries(before))];
+      return removed.length + added.length > 0
+        ? [{ name, label: `${DEFINITION_LABELS[kind]} '${name}'`, removed, added }]
+        : [];
+    }),
+  );
+}
