@@ -1,19 +1,10 @@
 /** Compares two plans for a recipient by the protection they provide. `asks` are their side effects. Pure. */
 
-import type { Method } from './facts.ts';
+import { METHOD_STRENGTH } from './facts.ts';
 import type { Copy, Protection, RecipientPlan } from './plan.ts';
 import { serialiseFacts } from './recorded-facts.ts';
 import type { SideEffects } from './side-effects.ts';
 import { SIGN_IN_METHODS, type SignInMethod, weakestSignIn } from './sign-in-methods.ts';
-
-/** Refines the order of protection (protection-order.ts), in which all but `tls` rank equally. */
-export const METHOD_STRENGTH: Readonly<Record<Method, number>> = {
-  smime: 4,
-  openpgp: 4,
-  webmail: 3,
-  pdf: 2,
-  tls: 1,
-};
 
 /**
  * True if `plan` delivers the same copies as `other` with at least the same protection, or if it delivers nothing and

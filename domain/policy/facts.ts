@@ -11,6 +11,15 @@ export type Direction = 'outgoing' | 'incoming' | 'internal' | 'relay';
 export type SignMethod = 'smime' | 'openpgp';
 export type Method = SignMethod | 'tls' | 'pdf' | 'webmail';
 
+/** Refines the order of protection (protection-order.ts), in which all but `tls` rank equally. */
+export const METHOD_STRENGTH: Readonly<Record<Method, number>> = {
+  smime: 4,
+  openpgp: 4,
+  webmail: 3,
+  pdf: 2,
+  tls: 1,
+};
+
 export const isSignMethod = (method: Method): method is SignMethod =>
   method === 'smime' || method === 'openpgp';
 

@@ -4,8 +4,7 @@
  * `isBinding` is false if the first rule is an exception to the later one (rule-overlap.ts). It then keeps its choice
  * among methods that rank equally in the order of protection.
  */
-import { METHOD_STRENGTH } from './compare-plans.ts';
-import type { Method } from './facts.ts';
+import { METHOD_STRENGTH, type Method } from './facts.ts';
 import type { ActionNamed } from './rule-actions.ts';
 import { DEFAULT_SIGN_IN, type SignInMethod } from './sign-in-methods.ts';
 
