@@ -11,6 +11,7 @@ import {
   SIGN_IN_STREAM,
   signInDecider,
 } from '#domain/admin/operators/sign-in-settings.ts';
+import { LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import {
   CONTACT_SETTINGS_STREAM,
   contactSettingsDecider,
@@ -46,6 +47,9 @@ export async function ensureFirstOperator(
   const password = readablePassword();
   const atMs = Date.now();
   const meta = () => ({ requestId: randomUUID(), actor: 'system', reason: 'first start', atMs });
+  // A new installation has no earlier version to return to.
+  const raise = { type: 'RaiseLogFormat', format: maxReadableFormat(), at: atMs } as const;
+  await execute(ledger, logFormatDecider, LOG_FORMAT_STREAM, raise, meta());
   const policy =
     maxReadableFormat() >= NEW_DEFAULTS_FORMAT
       ? { ...NEW_GATEWAY_POLICY, secondFactor: !isDemo, secondFactorAfterDemo: isDemo }
