@@ -117,7 +117,8 @@ export class PolicyProjection extends TableProjection<SavedRuleSet> {
   }
 
   /** Every published rule set. */
-  *allInForce(): Iterable<PublishedRuleSet> {
-    for (const { published } of this.rows.values()) if (published) yield published;
+  *allInForce(): Iterable<PublishedRuleSet & { readonly owner: string | null }> {
+    for (const [owner, { published }] of this.rows)
+      if (published) yield { ...published, owner: owner === COMMON ? null : owner };
   }
 }

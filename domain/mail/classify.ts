@@ -13,6 +13,7 @@ import { fieldsNamed, type Header } from '#domain/formats/mime/header.ts';
 import type { PdfFacts } from '#domain/partners/pdf/pdf-facts.ts';
 import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
+import { conversationFacts, type Marks } from '#domain/policy/conversation-marks.ts';
 import type {
   ClientFacts,
   DelegateFacts,
@@ -23,7 +24,6 @@ import type {
 } from '#domain/policy/facts.ts';
 import { type Reason, reason } from '#domain/policy/reasons.ts';
 import { commandsGiven } from '#domain/policy/subject-commands.ts';
-import { refersToVisitorMessage } from '#domain/policy/visitor-reply.ts';
 import { type Author, wasForwarded } from './author.ts';
 import { addressesIn, isBounce } from './author-claim.ts';
 import { type MailProperties, propertiesOf, sensitivityLabels } from './properties.ts';
@@ -57,8 +57,8 @@ export interface PeopleFacts {
   readonly sender: { readonly isOurs: boolean; readonly enrolled: boolean } | null;
   readonly author: Author;
   readonly senderPerson: PersonFacts;
-  /** The contact page or upload links are on, or once were. */
-  readonly hasVisitors?: boolean;
+  /** The marks of the conversation that the message belongs to. */
+  readonly conversationMarks?: Marks;
   readonly recipients: readonly (EncryptionKeys & {
     readonly address: string;
     readonly isOurs: boolean;
@@ -115,7 +115,6 @@ function mailFacts(
     !outside && root?.kind === 'inline-signed' && isWhollyClearSigned(mail.octets, mail.entity);
   const isLabelledEncrypted = !outside && root?.kind === 'encrypted';
   const isOpenPgpMessage = encryption === 'openpgp' || (isLabelledEncrypted && root.technology === 'openpgp');
-  const references = ['in-reply-to', 'references'].flatMap((name) => fieldsNamed(mail.entity.header, name));
   const unproven = { name: '', type: mail.entity.contentType.value, isOpaque: true };
   return {
     zone: session.zone,
@@ -142,7 +141,7 @@ function mailFacts(
     isSigned: root?.kind === 'signed' || (outside ? properties.isSigned : isClearSigned),
     ...(isOpenPgpMessage && { isOpenPgpMessage }),
     isCalendar: properties.isCalendar,
-    ...(!outside && people.hasVisitors && refersToVisitorMessage(references) && { isVisitorReply: true }),
+    ...(!outside && conversationFacts(people.conversationMarks ?? 0)),
     isSealed: root !== null,
     commands,
     header: (name) =>

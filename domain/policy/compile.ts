@@ -4,17 +4,20 @@ import { compileCondition, singleConditionsIn } from './condition.ts';
 import type { Test } from './condition-kind.ts';
 import { type ContentSearch, contentTest } from './content-condition.ts';
 import type { MailFacts, RecipientFacts } from './facts.ts';
-import { requestConditions } from './protection-requests.ts';
+import { compileOperand } from './named-lists.ts';
+import { confidentialConditions, requestConditions } from './protection-requests.ts';
 import { isEnabled, type Rule } from './rule.ts';
 import { ruleFilter } from './rule-filter.ts';
 import type { RuleSet } from './rule-set.ts';
-import { definitionsOf } from './rule-set-definitions.ts';
+import { type Definitions, definitionsOf } from './rule-set-definitions.ts';
 
 export interface CompiledRule {
   readonly rule: Rule;
   /** Among the enabled rules. */
   readonly position: number;
   readonly matches: Test;
+  /** Whether a keyword or content that the rule encrypts is present. Null if it tests for none. */
+  readonly isConfidential: Test | null;
   /** Those of its conditions on content. */
   readonly searches: readonly ContentSearch[];
   /** The tests by which a message asks for this rule's protection (protection-requests.ts). */
@@ -33,6 +36,10 @@ export interface CompiledRuleSet {
   readonly testsContent: boolean;
   /** Whether one of `rules` has `requests`. */
   readonly testsRequests: boolean;
+  /** Whether one of `rules` has the condition `protectedConversation`. */
+  readonly testsConversation: boolean;
+  /** Whether this author's encrypted messages start no protected conversation. */
+  readonly encryptsEverything: (address: string) => boolean;
 }
 
 /** The rule set must have passed `parseRuleSet`. */
@@ -42,6 +49,7 @@ export function compileRuleSet(book: RuleSet): CompiledRuleSet {
     rule,
     position,
     matches: compileCondition(rule.when, definitions),
+    isConfidential: confidentialTest(rule, definitions),
     searches: singleConditionsIn(rule.when).flatMap((c) =>
       'content' in c ? [contentTest(c.content, definitions).search] : [],
     ),
@@ -49,13 +57,24 @@ export function compileRuleSet(book: RuleSet): CompiledRuleSet {
   }));
   const rules = enabled.filter(({ rule }) => !rule.monitor);
   const monitors = enabled.filter(({ rule }) => rule.monitor);
+  const encryptsEverything = compileOperand(book.conversationExceptions ?? [], 'address', definitions.lists);
   return {
     book,
     rules,
     monitors,
-    testsContent: rules.some(({ searches }) => searches.length > 0),
     testsRequests: rules.some(({ requests }) => requests.length > 0),
+    encryptsEverything,
+    testsConversation: rules.some(({ rule }) => testsConversation(rule)),
+    testsContent: rules.some(({ searches }) => searches.length > 0),
   };
+}
+
+export const testsConversation = ({ when }: Rule): boolean =>
+  singleConditionsIn(when).some((single) => 'protectedConversation' in single);
+
+function confidentialTest(rule: Rule, definitions: Definitions): Test | null {
+  const any = confidentialConditions(rule);
+  return any.length === 0 ? null : compileCondition({ any }, definitions);
 }
 
 const filter = ruleFilter<CompiledRule>();

@@ -110,11 +110,11 @@ export function withContentTemplate(
   return { ...rest, lists, rules: rules.toSpliced(next ? rules.indexOf(next) : rules.length, 0, rule) };
 }
 
-const takesAllOutgoing = ({ when }: Rule): boolean =>
+export const takesAllOutgoing = ({ when }: Rule): boolean =>
   partialMatch(when, { direction: 'outgoing' }) === 'always';
 
 /** The rules that can decide an outgoing message. */
-function rulesForOutgoing(rules: readonly Rule[]): Rule[] {
+export function rulesForOutgoing(rules: readonly Rule[]): Rule[] {
   const possible = rules.filter(
     (rule) => decides(rule) && partialMatch(rule.when, { direction: 'outgoing' }) !== 'never',
   );

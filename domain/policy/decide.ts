@@ -2,12 +2,14 @@
  * Decides what happens to a message, given its facts and a rule set. Pure, and shared by the mail pipeline, dry runs,
  * the replay of past decisions and the testing of a draft against recent mail.
  */
+
 import type { CompiledRuleSet } from './compile.ts';
 import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
 import { monitorReasons } from './monitor-rules.ts';
 import { type Copy, type RecipientPlan, UNPROTECTED } from './plan.ts';
-import { effectiveFacts, planWithCommands } from './plan-commands.ts';
+import { effectiveFacts } from './plan-commands.ts';
 import { withContentFindings } from './plan-content.ts';
+import { planWithConversation } from './plan-conversation.ts';
 import { type DelegateView, planDelegates } from './plan-delegates.ts';
 import { failedLookupsOf, planFailedLookup, withKeysAssumed } from './plan-failed-lookup.ts';
 import { planKeys } from './plan-keys.ts';
@@ -47,7 +49,7 @@ export function decide(ruleSetFor: RuleSetFor, view: DecisionView): RecipientPla
   const planOf = (recipient: RecipientFacts, others: ReadonlyMap<string, RecipientFacts>): RecipientPlan => {
     const ruleSet = ruleSetFor(recipient.address);
     const planFor = (facts: RecipientFacts): RecipientPlan =>
-      planWithCommands(ruleSet, mail, facts, past, others);
+      planWithConversation(ruleSet, mail, facts, past, others);
     const planned = withContentFindings(planFor(recipient), ruleSet, recipient, planFor);
     const view = { book: ruleSet, mail: effectiveFacts(mail, planned), recipient, past, others };
     const complete = planTlsFallback(

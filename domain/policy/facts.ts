@@ -122,6 +122,10 @@ export interface MailFacts {
   readonly isOpenPgpMessage?: true;
   /** From inside, and in the thread of a message from the contact page or an upload link. */
   readonly isVisitorReply?: true;
+  /** From inside, and in any other protected conversation. `portal`: it includes a message written on one of our pages. */
+  readonly conversation?: 'encrypted' | 'portal' | undefined;
+  /** An earlier message of that conversation had its subject hidden. */
+  readonly wasSubjectHidden?: true;
   /** Absent if no checks were run. */
   readonly authentication?: CheckResults;
   /** The author signed, encrypted or compressed the whole message, in any format, so nothing can be added to it. */

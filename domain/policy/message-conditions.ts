@@ -138,6 +138,10 @@ export const MESSAGE_CONDITIONS = {
   subjectContains,
   content,
   command,
+  protectedConversation: yesNo({
+    since: 8,
+    is: (mail) => mail.conversation !== undefined,
+  }),
   isEncrypted: yesNo({
     since: 1,
     is: (mail) => mail.isEncrypted,

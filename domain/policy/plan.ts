@@ -24,13 +24,13 @@ import { type Forwarding, forwardingsOf } from './forward.ts';
 import { chooseFiles, type FilesChoice } from './large-files.ts';
 import { forMeeting } from './meeting-requests.ts';
 import { overrideKindOf } from './overrides.ts';
+import { forProtectedReply } from './protected-reply.ts';
 import { methodName, type Reason, reason } from './reasons.ts';
 import { chooseRoute } from './route.ts';
 import type { Rule } from './rule.ts';
 import { type SideEffects, sideEffectsOf } from './side-effects.ts';
 import type { SignInMethod } from './sign-in-methods.ts';
 import { isTypoCommand } from './subject-commands.ts';
-import { forVisitorReply } from './visitor-reply.ts';
 
 /** `if-possible`: send without a timestamp rather than delay the message. */
 export type TimeStampDemand = 'if-possible' | 'required';
@@ -180,7 +180,7 @@ export function planRecipient(
   const copies: Copy[] = [];
   for (const configured of chosen.rule.passes) {
     const byRule = forMeeting(configured, mail, ruleSet.book.meetingRequests, reasons);
-    const pass = forVisitorReply(byRule, mail, recipient, reasons);
+    const pass = forProtectedReply(byRule, mail, recipient, reasons);
     if (!isRedirected(pass)) {
       const result = performPass(pass, mail, recipient, reasons);
       if ('copy' in result) copies.push(result.copy);

@@ -15,14 +15,27 @@ const DESCRIPTIVE_FIELD =
 
 function isRequest(condition: SingleCondition): boolean {
   if ('header' in condition) return !DESCRIPTIVE_FIELD.test(condition.header.name);
+  if ('protectedConversation' in condition) return condition.protectedConversation;
   return REQUEST_KINDS.some((kind) => kind in condition);
 }
 
-function requestsIn(condition: Condition, isNegated = false): SingleCondition[] {
-  if ('all' in condition) return condition.all.flatMap((member) => requestsIn(member, isNegated));
-  if ('any' in condition) return condition.any.flatMap((member) => requestsIn(member, isNegated));
-  if ('not' in condition) return requestsIn(condition.not, !isNegated);
-  return !isNegated && isRequest(condition) ? [condition] : [];
+/** Leaves out the conditions that are negated. */
+function affirmedConditions(condition: Condition, isNegated = false): SingleCondition[] {
+  if ('all' in condition) return condition.all.flatMap((member) => affirmedConditions(member, isNegated));
+  if ('any' in condition) return condition.any.flatMap((member) => affirmedConditions(member, isNegated));
+  if ('not' in condition) return affirmedConditions(condition.not, !isNegated);
+  return isNegated ? [] : [condition];
+}
+
+const requestsIn = (condition: Condition): SingleCondition[] =>
+  affirmedConditions(condition).filter(isRequest);
+
+/** The conditions by which the rule encrypts a message for what it says, rather than for who exchanges it. */
+export function confidentialConditions(rule: Rule): SingleCondition[] {
+  if (!ownAction(rule, 'encrypt')) return [];
+  return affirmedConditions(rule.when).filter(
+    (condition) => isRequest(condition) || 'content' in condition || 'attachment' in condition,
+  );
 }
 
 /** The conditions of the rule by which a message asks for protection. Empty if the rule is of another kind. */

@@ -1,10 +1,12 @@
 /** Determines which searches of the content a recipient's decision depends on. No others are made. Pure. */
+
 import { candidateRules, evaluateRule } from './candidate-rules.ts';
 import type { CompiledRuleSet } from './compile.ts';
 import type { ContentSearch } from './content-condition.ts';
 import { directionOf, type MailFacts, type RecipientFacts } from './facts.ts';
 import { reachedMonitors } from './monitor-rules.ts';
 import { leavesUnencrypted, withoutCommands } from './plan-commands.ts';
+import { conversationVariants } from './plan-conversation.ts';
 import { asDelegate } from './plan-delegates.ts';
 import { withKeysAssumed } from './plan-failed-lookup.ts';
 import { planUnderUncertainty } from './plan-uncertain.ts';
@@ -20,7 +22,12 @@ const missing = (searches: readonly ContentSearch[], { content }: RecipientFacts
   searches.filter(({ key }) => !content?.[key]);
 
 /** The searches that are still missing, for every variant of the facts that `decide` evaluates. */
-export const requiredSearches: Searches = (ruleSet, mail, recipient, overriddenRules) => {
+export const requiredSearches: Searches = (ruleSet, mail, recipient, overriddenRules) =>
+  conversationVariants(mail).flatMap((variant) =>
+    missingSearches(ruleSet, variant, recipient, overriddenRules),
+  );
+
+const missingSearches: Searches = (ruleSet, mail, recipient, overriddenRules) => {
   if (!ruleSet.testsContent || directionOf(mail.zone, recipient.isOurs) === 'relay') return [];
   const { failedLookups, absent } = recipient;
   const variants = [recipient, ...(failedLookups || absent ? [withKeysAssumed(recipient)] : [])].flatMap(

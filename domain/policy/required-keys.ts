@@ -4,7 +4,7 @@
  */
 import type { CompiledRuleSet } from './compile.ts';
 import { directionOf, type MailFacts, type RecipientFacts, type SignMethod } from './facts.ts';
-import { planWithCommands } from './plan-commands.ts';
+import { planWithConversation } from './plan-conversation.ts';
 
 /** Empty if the recipient has a personal or assigned key, unless the rule does not allow its kind and discovery applies. */
 export function requiredKeys(
@@ -31,6 +31,6 @@ export function requiredKeys(
     pdf: possible.pdf,
     ...(possible.webmail !== undefined && { webmail: possible.webmail }),
   };
-  planWithCommands(ruleSet, mail, { ...recipient, possible: recording }, overriddenRules);
+  planWithConversation(ruleSet, mail, { ...recipient, possible: recording }, overriddenRules);
   return hasKey && [...required].some((method) => possible[method]) ? [] : [...required];
 }

@@ -91,20 +91,26 @@ export const schemaOfRuleSet = (ruleSet: RuleSet): number =>
     ruleSet.contentNotices !== undefined || ruleSet.rules.some(({ monitor }) => monitor !== undefined)
       ? WITH_CONTENT_POLICY
       : 1,
+    (ruleSet.conversationExceptions ?? ruleSet.conversationOverride)
+      ? CONDITION_KINDS.protectedConversation.since
+      : 1,
     schemaOfVocabulary(ruleSet),
   );
 
 /** The lowest schema version that has all the commands, conditions and actions that the rule set uses. */
 export function schemaOfVocabulary(ruleSet: RuleSet): number {
   const words = Object.values(ruleSet.commands).flat().map(commandWord);
-  if (words.includes(SMS_WORD)) return WITH_SIGN_IN;
   const hasForms = words.some((word) => /^(?:\[.+\]|#.+)$/.test(word) || typoTarget(word) !== null);
   const isOld =
     Object.entries(ruleSet).every(([key, value]) => value === undefined || OLD_KEYS.has(key)) &&
     !Object.values(ruleSet.commands).some(Array.isArray);
   return ruleSet.rules.reduce(
     (schema, rule) => Math.max(schema, schemaOfRule(rule)),
-    Math.max(isOld ? 1 : WITH_EXTENSIONS, hasForms ? WITH_COMMAND_FORMS : 1),
+    Math.max(
+      isOld ? 1 : WITH_EXTENSIONS,
+      hasForms ? WITH_COMMAND_FORMS : 1,
+      words.includes(SMS_WORD) ? WITH_SIGN_IN : 1,
+    ),
   );
 }
 

@@ -1,6 +1,8 @@
 /** The starter rule sets. They handle bounces, incoming mail and internal mail like the default rule set. */
+
 import type { Action } from './actions.ts';
 import { type ContentTemplate, withContentTemplate } from './content-templates.ts';
+import { withConversationRule } from './conversation-rule.ts';
 import { DEFAULT_RULE_SET } from './default-rule-set.ts';
 import type { Rule } from './rule.ts';
 import type { RuleSet } from './rule-set.ts';
@@ -55,13 +57,13 @@ const MISTYPED: Rule = {
 };
 
 function withOutgoing(outgoing: readonly Rule[]): RuleSet {
-  return {
+  return withConversationRule({
     version: 1,
     commands: { secure: [...SECURE_WORDS, ...SECURE_WORDS.map((word) => `[${word}]`)], mistyped: '~secure' },
     rules: DEFAULT_RULE_SET.rules.flatMap((rule) =>
       rule.name === 'Outgoing' ? [MISTYPED, ...outgoing] : [rule],
     ),
-  };
+  })!;
 }
 
 /** For `board-and-hr`, `confidential` holds patterns for the senders whose mail is never sent unencrypted. */

@@ -9,10 +9,12 @@ import { Buffer } from 'node:buffer';
 import { z } from 'zod';
 import { passOrderProblems, passProblems } from './actions.ts';
 import { conditionProblems, conditionWarnings } from './condition.ts';
+import { text } from './condition-kind.ts';
 import type { DirectoryNames } from './facts.ts';
 import { forwardLoops } from './forward-loops.ts';
 import { commandWarnings } from './key-commands.ts';
 import { MEETING_FORMS, unencryptedMeetingWarnings } from './meeting-requests.ts';
+import { operandProblems } from './named-lists.ts';
 import { protectionDowngrades } from './protection-downgrades.ts';
 import { type Reason, reason } from './reasons.ts';
 import { decides, isEnabled, type Rule, ruleSchema } from './rule.ts';
@@ -57,6 +59,10 @@ export const ruleSetSchema = z.strictObject({
   unpackWinmail: z.enum(UNPACK_WINMAIL).optional(),
   /** Tells internal senders when the content of their message caused its encryption or stopped it. Default: true. */
   contentNotices: z.boolean().optional(),
+  /** Address patterns of partners who encrypt everything. Their encrypted messages start no protected conversation. */
+  conversationExceptions: z.array(text).optional(),
+  /** The subject command with which a sender exempts one message from `protectedConversation`. Default: none. */
+  conversationOverride: text.optional(),
   rules: z.array(ruleSchema).max(RULES_MAX),
 });
 
@@ -83,6 +89,7 @@ export function parseRuleSet(
   const definitions = definitionsOf(parsed.data);
   const problems = [
     ...definitionProblems(parsed.data),
+    ...conversationProblems(parsed.data, definitions),
     ...parsed.data.rules.flatMap((rule, i) =>
       ruleProblems(rule, i, definitions, firstIndexByName.get(rule.name) !== i),
     ),
@@ -123,6 +130,18 @@ function checkRules(
     ...problem,
     path: problem.path.replace(/(?<=^rules\.)\d+/, (index) => String(positions[Number(index)])),
   }));
+}
+
+function conversationProblems(
+  { conversationExceptions = [], conversationOverride: name }: RuleSet,
+  { lists, commands }: Definitions,
+): RuleSetProblem[] {
+  const problems = operandProblems(conversationExceptions, 'address', lists).map((problem) =>
+    problemAt('conversationExceptions', problem),
+  );
+  if (name !== undefined && !Object.hasOwn(commands, name))
+    problems.push(problemAt('conversationOverride', reason('problem.unknownCommand', { name })));
+  return problems;
 }
 
 function sizeProblems(ruleSet: RuleSet): RuleSetProblem[] {

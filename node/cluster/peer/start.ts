@@ -23,7 +23,8 @@ import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
-import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import { type ClusterView, otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
+import { replicateConversations } from './conversation-replication.ts';
 import { candidateGateways, hsmKeyRoute, requestHsmOperation } from './hsm-key-route.ts';
 import { generationRoutes, joinRoute } from './membership-routes.ts';
 import type { OthersCalls } from './others-client.ts';
@@ -57,6 +58,10 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   );
   const copies = shutdown.add(traceCopies(layout.traceCopies));
   const pushing = pushTraces({ folder: layout.trace, client, view: current, log });
+  const gateways = (): string[] => (view ? otherGatewaysIn(view).map(({ node }) => node) : []);
+  const conversations = shutdown.add(
+    replicateConversations({ folder: layout.conversations, client, gateways, log }),
+  );
   const traceQueries = shutdown.add(traceRoute(layout));
   const waiting = shutdown.add(waitingRoute(layout));
   const hsmKeys = shutdown.add(hsmKeyRoute(layout));
@@ -87,6 +92,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
       waiting.route,
       hsmKeys.route,
       probes.route,
+      ...conversations.routes,
       ...shadow.routes,
     ],
     isMember: (node) => current()?.members.some((member) => member.node === node) ?? false,
@@ -107,6 +113,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     startJobs(log, [
       { name: 'reload certificates', intervalMs: RENEWED_POLL_MS, run: reloadCertificates },
       probes.job,
+      conversations.job,
     ]),
   );
   // Runs first. Each of the steps above would otherwise wait in turn for its request to time out while the line is cut.

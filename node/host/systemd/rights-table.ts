@@ -163,6 +163,7 @@ function processFolderRights(layout: Layout): FolderRights[] {
       return { path: join(layout.serverCertificates, server), write: ['web'], read: [server, 'protect'] };
     }),
     { path: layout.traceCopies, write: ['peer', 'web'] },
+    { path: layout.conversations, write: ['protect', 'peer'], read: ['web'] },
     { path: layout.mailbox, write: ['mailbox'], read: ['protect', 'web'] },
     ...[dirname(layout.portalReady), layout.portalIncoming, layout.portalReady, layout.portalSpare].map(
       (path): FolderRights => ({ path, write: ['protect', 'portal'], read: ['start'] }),

@@ -64,6 +64,7 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { waitFor } from '#node/platform/runtime/wait-for.ts';
 import { gatewayNames } from '#node/platform/service-address/gateway-names.ts';
+import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
 import { keepRecords } from '#node/storage/decisions/record-writer.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { isUnavailable } from '#node/storage/ledger/execute.ts';
@@ -94,6 +95,7 @@ import { receiveConfigJob } from './receive-config/publish-config.ts';
 import { challengeHandler } from './requests/acme-challenges.ts';
 import { certificateWaits } from './requests/await-certificate.ts';
 import { awaitingOffline } from './requests/await-offline.ts';
+import { pruneConversationsJob } from './requests/conversations.ts';
 import { useSmallPools } from './small-pools.ts';
 import { smsSender } from './sms/sms.ts';
 import { storeNumber } from './sms/store-number.ts';
@@ -170,6 +172,7 @@ export const start: StartProcess = async (context) => {
     }),
     deps.certificateWaits.releaseJob(deps.state.reasons, dispatch.retry),
     expiryNoticesJob(deps),
+    pruneConversationsJob(deps),
     shutdown.add(signReportsJob(deps)),
     tlsFallbackJob(deps),
     ...(settings.send.tlsReports ? [tlsReportsJob({ ...deps, write: systemMailWriter(deps) })] : []),
@@ -234,6 +237,7 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
     ...{ settings, layout, log, node, hostname, nowMs, models, feed, state },
     ...{ ledger, cluster, keys, pdfKeys, fetch, authority, authorities },
     outbox: shutdown.add(openOutbox({ layout, ledger, onCount: state.facts, log, isErased })),
+    conversations: shutdown.add(openMarkStore(layout.conversations, nowMs)),
     sentMessages: shutdown.add(sentMessagesClient(layout)),
     findDeliveries: shutdown.add(deliveriesClient(layout)).find,
     clock: watchClock(layout, log),

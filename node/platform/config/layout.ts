@@ -160,6 +160,8 @@ function pathsUnder(root: string) {
     decisions: at('decisions', 'records'),
     /** `decisions.pub`: the raw X25519 public key that they are sealed to. Written by `keys`. */
     decisionsPublicKey: at('decisions', 'decisions.pub'),
+    /** The marks of protected conversations. Written by `protect` and `peer`, read by `web`. */
+    conversations: at('conversations'),
     /** The files of the `web` process. */
     web: at('web'),
     webSocket: at('run', 'web.sock'),

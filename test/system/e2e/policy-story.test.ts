@@ -166,4 +166,25 @@ describe('HR always encrypted and still signed', () => {
     );
     assert.match(result, /Financial data.*would have encrypted.*finance-documents.* × 1/s);
   });
+
+  it('offers the rule for protected conversations, and saves their exceptions', async () => {
+    await page.setViewportSize({ width: 1280, height: 800 });
+    await button('Save draft').click();
+    await button('Protect conversations').waitFor();
+    await accessible(page, 'conversations-missing');
+    await button('Protect conversations').click();
+    await page.locator('.sg-rule-name b').getByText('Protected conversation').waitFor();
+    await page.getByRole('tab', { name: 'Settings' }).click();
+    await page.getByPlaceholder('*@partner.example').fill('*@bank.example');
+    await page.keyboard.press('Enter');
+    await button('Save draft').click();
+    const isSaved = async (): Promise<boolean> =>
+      JSON.stringify(await admin.query('policy.state')).includes(
+        '"conversationExceptions":["*@bank.example"]',
+      );
+    await until(isSaved, WAIT_MS, gateway.output);
+    await page.setViewportSize({ width: 360, height: 800 });
+    await fitsWidth(page, 'conversation-options');
+    await readableInDark(page, 'conversation-options');
+  });
 });

@@ -20,6 +20,7 @@ import { DraftDiff } from './draft-diff.tsx';
 import { DryRun } from './dry-run.tsx';
 import { conditionKindsQuery } from './editor/condition-kinds.ts';
 import { AddContentTemplate } from './editor/content-templates.tsx';
+import { MissingConversationRule } from './editor/conversations.tsx';
 import { PolicyScope } from './editor/policy-context.ts';
 import { AddRuleMenu, RulePanel, useRuleEditing } from './editor/rule-panel.tsx';
 import { SettingsTab } from './editor/settings-tab.tsx';
@@ -180,6 +181,9 @@ function RuleSetView({ state }: { state: PolicyState }) {
             {state.isCommon && !showsDraft && <Notice tone="calm" title={t('organisation.usesCommon')} />}
             <WeakCiphersNotice ruleSet={ruleSet} />
             {saved && !working?.isEdited && <RuleSetNotes ruleSet={saved} />}
+            {saved?.lacksConversationRule && !working?.isEdited && (
+              <MissingConversationRule draft={editable} />
+            )}
             <RuleTable
               state={state}
               rules={ruleSet.rules}

@@ -76,6 +76,8 @@ function settingsOf(ruleSet: RuleSet, t: TFunction): Map<string, readonly string
     ...Object.entries({ commandsMayUnprotect, autocrypt, detachKeys, contentNotices }).map(
       ([topic, isOn]) => [`${t(`${topic}.title`)}: ${t(`${topic}.on`)}`, [t(isOn ? 'yes' : 'no')]] as const,
     ),
+    [t('conversations.exceptions'), ruleSet.conversationExceptions ?? []],
+    [t('conversations.override'), [ruleSet.conversationOverride ?? t('conversations.noOverride')]],
     [t('meetingRequests.title'), [t(`meetingRequests.${ruleSet.meetingRequests ?? 'encrypted'}`)]],
     [t('unpackWinmail.title'), [t(`unpackWinmail.${ruleSet.unpackWinmail ?? 'unlessSigned'}`)]],
     [t('weakCiphers.title'), ruleSet.weakCiphers?.map((cipher) => cipher.toUpperCase()) ?? []],

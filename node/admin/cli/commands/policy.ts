@@ -223,9 +223,9 @@ export const commands: Commands = {
   }),
 
   'policy add-template': command({
-    summary: 'Add a ready-made content rule to the draft, in monitor mode',
-    details: `NAME is one of ${CONTENT_TEMPLATES.join(', ')}. Without a draft, it starts one from the published rules.`,
-    args: { name: arg(oneOf(CONTENT_TEMPLATES, 'NAME')) },
+    summary: 'Add a ready-made rule to the draft',
+    details: `NAME is conversation, which encrypts replies to protected messages, or a content rule in monitor mode: ${CONTENT_TEMPLATES.join(', ')}. Without a draft, it starts one from the published rules.`,
+    args: { name: arg(oneOf([...CONTENT_TEMPLATES, 'conversation'] as const, 'NAME')) },
     options: { ruleName: option('TEXT', 'Name of the new rule'), organisation },
     async run({ api, print }, { name: template, ruleName, organisation }) {
       const { version, draft, published } = await api.policy.state.query({ organisation });
@@ -234,11 +234,11 @@ export const commands: Commands = {
       const { book } = await api.policy.withTemplate.mutate({ book: current, template, ruleName });
       await api.policy.saveDraft.mutate({ organisation, book, version });
       const index = book.rules.findIndex(({ name }, at) => name !== current.rules[at]?.name);
-      const { name } = book.rules[index]!;
+      const { name, monitor } = book.rules[index]!;
       print(
         { saved: true, rule: name, position: index + 1 },
-        `added '${printable(name)}' to the draft as rule ${index + 1}, in monitor mode`,
-        'To start counting its matches, run sealgate policy publish.',
+        `added '${printable(name)}' to the draft as rule ${index + 1}${monitor ? ', in monitor mode' : ''}`,
+        `To ${monitor ? 'start counting its matches' : 'apply it'}, run sealgate policy publish.`,
       );
     },
   }),

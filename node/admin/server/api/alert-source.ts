@@ -133,6 +133,12 @@ const KINDS: Readonly<Record<AlertCode, Kind>> = {
   'seats-nearly-taken': shared('/people'),
   'seats-exceeded': shared('/people', 'users seats'),
   'queue-stuck': local('/mail-flow/queue', 'queue'),
+  'conversations-unprotected': {
+    ...shared('/rules', 'policy add-template conversation, then policy publish'),
+    commandIn: {
+      organisation: run('policy add-template conversation --organisation {{name}}, then policy publish'),
+    },
+  },
   'route-unknown': local('/mail-flow/routes', 'routes list'),
   'mails-waiting': local('/mails/held'),
   'facts-waiting': local('/cluster'),

@@ -48,6 +48,7 @@ import type { MailboxHandler } from '../webmail/mailbox-requests.ts';
 import type { ChallengeHandler } from './acme-challenges.ts';
 import type { CertificateWaits } from './await-certificate.ts';
 import { contentDrafts, testsContent } from './content-drafts.ts';
+import { type ConversationPorts, findConversation } from './conversations.ts';
 import { entitledKeys } from './entitled-keys.ts';
 import { type PolicyScope, policyScopeOf } from './policy-scope.ts';
 import { absenceOf, partnerKeysOf, personAsSeenBy, recipientKeys } from './recipient-facts.ts';
@@ -55,7 +56,7 @@ import { absenceOf, partnerKeysOf, personAsSeenBy, recipientKeys } from './recip
 const ALERTS_MAX = 20;
 const COUNTERS_MAX = 10_000; // Address and rule combinations per hour. Beyond this, the oldest counters are reset.
 
-export interface HandlerPorts extends Pick<ProtectContext, 'models' | 'nowMs' | 'clock'> {
+export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'models' | 'nowMs' | 'clock'> {
   readonly validator: CertificateValidator;
   readonly directory: UserDirectory;
   readonly keys: NumberPorts['keys'];
@@ -100,7 +101,19 @@ export function createRequestHandler(
     challengeResponse: async (mail) => ({ response: await ports.challenges.respond(mail) }),
     facts: async (params) => {
       await ports.activateFor?.(params.recipients);
-      return factsOf(ports, params);
+      const facts = await factsOf(ports, params);
+      const { referenced = [], own = [] } = params.thread ?? {};
+      const isRedirected =
+        params.zone === 'inside' && (params.claim.passedOn || facts.author.address === null);
+      const conversationMarks = await findConversation(
+        ports,
+        isRedirected ? [...referenced, ...own] : referenced,
+      );
+      return conversationMarks === 0 ? facts : { ...facts, conversationMarks };
+    },
+    markConversation: async ({ keys, marks }) => {
+      await ports.conversations.add(keys, marks);
+      return null;
     },
     people: async ({ addresses }) => {
       await ports.directory.ask(addresses);
@@ -279,7 +292,6 @@ function policyFacts(
     ...(uploadLinks &&
       models.webmail.hasServers() &&
       models.webmail.policy.url !== null && { uploadCommand }),
-    ...(models.contact.wasEverOpen && { hasVisitors: true }),
     sender: sender === null ? null : senderFacts(sender),
     author,
     authorKey: author.address === null ? null : existingOpenPgpKey(models, author.address, nowMs),

@@ -88,8 +88,8 @@ describe('the ready-made content rules', () => {
 
   it('go below the stricter rules, and above the first that sends mail unencrypted', () => {
     const names = ruleSetTemplate('health').rules.map(({ name }) => name);
-    assert.deepEqual(names.slice(2, 5), [
-      'Marked with {secure}',
+    assert.deepEqual(names.slice(3, 6), [
+      'Protected conversation',
       'Health data',
       'Outgoing, encrypted where possible',
     ]);

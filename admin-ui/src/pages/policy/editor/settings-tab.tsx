@@ -1,10 +1,12 @@
 /** The settings that apply to all rules. They belong to the rule set, and are published with it. */
+
 import { Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { problemText } from '../../../api/reasons.ts';
 import type { RuleSet, SourceProblem } from '../../../api/types.ts';
 import { CommandsEditor } from './commands-editor.tsx';
+import { ConversationOptions } from './conversations.tsx';
 import { NamesEditor } from './names-editor.tsx';
 import {
   MeetingRequestsOption,
@@ -45,6 +47,7 @@ export function SettingsTab({ ruleSet, draft }: { ruleSet: RuleSet; draft: Draft
           value={ruleSet.commandsMayUnprotect ?? false}
           onChange={set('commandsMayUnprotect')}
         />
+        <ConversationOptions ruleSet={ruleSet} onChange={onChange} />
         <NamesEditor
           texts="lists"
           named={ruleSet.lists ?? {}}

@@ -13,6 +13,7 @@ import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requ
 import { type PoolOptions, workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { TlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { discoverySources } from '#node/pki/discovery/discovering-search.ts';
+import { searchFiles } from '#node/storage/conversations/mark-files.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CandidateRuleSet, DryRunRequest, DryRunResult } from './dry-run-message.ts';
 import type { DryRunFile, DryRunMail } from './policy-types.ts';
@@ -69,9 +70,10 @@ export function dryRunLookups(
   {
     models,
     settings,
+    layout,
     keys,
     nowMs,
-  }: Pick<ServiceDeps, 'models' | 'settings'> & Pick<HandlerDeps, 'keys' | 'nowMs'>,
+  }: Pick<ServiceDeps, 'models' | 'settings' | 'layout'> & Pick<HandlerDeps, 'keys' | 'nowMs'>,
   validator: HandlerDeps['validator'],
   people: HandlerDeps['directory'],
   hasMailWith: HasMailWith,
@@ -85,6 +87,11 @@ export function dryRunLookups(
     keys,
     validator,
     directory: people,
+    settings,
+    conversations: {
+      find: (threadKeys) => searchFiles(layout.conversations, threadKeys),
+      add: unsupported('records nothing'),
+    },
     learn: () => {},
     keepOpenPgpKey: () => {},
     areKept: async () => false,

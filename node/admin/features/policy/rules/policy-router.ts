@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { CONDITION_KINDS } from '#domain/policy/condition.ts';
 import type { ConditionDefinition } from '#domain/policy/condition-kind.ts';
 import { CONTENT_TEMPLATES, withContentTemplate } from '#domain/policy/content-templates.ts';
+import { lacksConversationRule, withConversationRule } from '#domain/policy/conversation-rule.ts';
 import { type CoverageGap, coverageGaps } from '#domain/policy/coverage.ts';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
 import { firstProblem, parseRuleSet, type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
@@ -73,6 +74,8 @@ interface RuleSetAnalysis {
   /** Rules that can never match as written. */
   readonly problems: readonly RuleSetProblem[];
   readonly gaps: readonly CoverageGap[];
+  /** A reply to a protected message can leave unencrypted. The template `conversation` prevents that. */
+  readonly lacksConversationRule: boolean;
 }
 /** Caches the analysis, which is slow for a large rule set, as long as the directory is unchanged. */
 const analysed = new WeakMap<RuleSet, { readonly names: DirectoryNames; readonly made: RuleSetAnalysis }>();
@@ -82,7 +85,12 @@ function analyse(ruleSet: RuleSet, names: DirectoryNames): RuleSetAnalysis {
   if (known?.names === names) return known.made;
   const read = parseRuleSet(ruleSet, names);
   const problems = 'problems' in read ? read.problems : [...read.doubts, ...weakenedRules(ruleSet)];
-  const made = { source: ruleSourceOf(ruleSet), problems, gaps: coverageGaps(ruleSet) };
+  const made = {
+    source: ruleSourceOf(ruleSet),
+    problems,
+    gaps: coverageGaps(ruleSet),
+    lacksConversationRule: lacksConversationRule(ruleSet),
+  };
   analysed.set(ruleSet, { names, made });
   return made;
 }
@@ -142,17 +150,20 @@ export const policyRouter = router({
       return { source, problems, doubts };
     }),
 
-  /** Returns the rule set with a ready-made content rule, in monitor mode, and its word lists. Saves nothing. */
+  /** Returns the rule set with a ready-made rule. A content rule is in monitor mode, and comes with word lists. Saves nothing. */
   withTemplate: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({
         book: ruleSetSchema,
-        template: z.enum(CONTENT_TEMPLATES),
+        template: z.enum([...CONTENT_TEMPLATES, 'conversation']),
         ruleName: line(200).min(1).optional(),
       }),
     )
     .mutation(({ input }) => {
-      const book = withContentTemplate(input.book, input.template, input.ruleName);
+      const book =
+        input.template === 'conversation'
+          ? withConversationRule(input.book, input.ruleName)
+          : withContentTemplate(input.book, input.template, input.ruleName);
       if (book !== null) return { book };
       const message =
         'The rule set already has a rule of that name. Edit that rule, or give the new one another name.';

@@ -7,12 +7,14 @@ import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { claimOf } from '#domain/mail/author-claim.ts';
 import { classifyMail } from '#domain/mail/classify.ts';
 import type { ClassifiedMail, ParsedMail } from '#domain/mail/stages.ts';
+import { messageIdKeys, referencedKeys } from '#domain/mail/thread-keys.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import type { RuleSetFor } from '#domain/policy/decide.ts';
 import { needsDetectedTypes } from '#domain/policy/detected-types.ts';
 import { requiredDirectoryLookups } from '#domain/policy/directory-lookups.ts';
 import type { AttachmentFacts, DetectedFile, RecipientFacts, SignMethod } from '#domain/policy/facts.ts';
 import { effectiveCommands } from '#domain/policy/key-commands.ts';
+import { conversationVariants } from '#domain/policy/plan-conversation.ts';
 import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
 import { requiredKeys } from '#domain/policy/required-keys.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
@@ -49,6 +51,10 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
     listener: header.session.listener,
     ...(header.session.cloud && { cloud: header.session.cloud }),
     receivedAtMs: header.session.receivedAtMs,
+    thread: {
+      referenced: referencedKeys(inspected.octets, inspected.entity),
+      own: messageIdKeys(entity.header),
+    },
   };
   const envelopeRecipients = header.envelope.recipients.map((r) => r.address);
   let ruleAddresses: readonly string[] = [];
@@ -119,9 +125,13 @@ function collectAddresses(
   find: (...input: Parameters<typeof requiredDirectoryLookups>) => readonly string[],
 ): string[] {
   const recipients = header.portalCopy ? [] : header.envelope.recipients;
+  const variants = conversationVariants(facts);
   const found = recipients.flatMap(({ address }) => {
     const recipient = recipientFacts.get(address);
-    return recipient ? find(ruleSetFor(address), facts, recipient, header.pastRules ?? []) : [];
+    if (!recipient) return [];
+    return variants.flatMap((variant) =>
+      find(ruleSetFor(address), variant, recipient, header.pastRules ?? []),
+    );
   });
   return [...new Set(found)];
 }

@@ -27,6 +27,7 @@ import type { WebmailFacts } from '#domain/partners/webmail/webmail-facts.ts';
 import type { FirstUseOutcome } from '#domain/pki/partners/first-use.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
+import type { Marks } from '#domain/policy/conversation-marks.ts';
 import type {
   FailedLookup,
   PersonFacts,
@@ -158,6 +159,8 @@ export interface FactsRequest {
   readonly cloud?: CloudOrigin;
   readonly receivedAtMs: number;
   readonly recipients: readonly string[];
+  /** The thread keys of the messages that it refers to, and its own, which count if it was redirected. */
+  readonly thread?: { readonly referenced: readonly string[]; readonly own: readonly string[] };
   /** The methods that the rule allows, for recipients whose own key is of another kind. */
   readonly allowedMethods?: ReadonlyMap<string, readonly SignMethod[]>;
   /** In a dry run by an operator of one organisation: that organisation. */
@@ -197,8 +200,8 @@ export interface FactsResponse {
   readonly numberRules?: NumberRules;
   /** The subject command that adds an upload link; absent while they are unavailable. */
   readonly uploadCommand?: string;
-  /** The contact page or upload links are on, or once were. */
-  readonly hasVisitors?: boolean;
+  /** The marks of the conversation that the message belongs to. */
+  readonly conversationMarks?: Marks;
   readonly sender: SenderFacts | null;
   readonly author: Author;
   /** The merged directory facts of the sender and the author. */
@@ -302,6 +305,7 @@ export interface Requests {
   letterhead: [Pick<Notice, 'from' | 'to' | 'language'>, Letterhead];
   /** Remembered for later emails to this recipient. */
   correspondence: [Correspondence, null];
+  markConversation: [{ keys: readonly string[]; marks: Marks }, null];
   takeBack: [RecallRequest, RecallResponse];
   /** The recipients for whom the sender recalled the message while it was in the quarantine. */
   recalledWhileWaiting: [{ spoolId: string; recipients: readonly string[] }, readonly string[]];

@@ -49,6 +49,7 @@ import { prepareLaterNotices } from '../notify/compose-notice.ts';
 import { storeSubjectNumber } from '../plan/number-command.ts';
 import { withConversionNotice, withStatusInBody } from './body-notices.ts';
 import { detachKeyFiles } from './detach-key-files.ts';
+import { markConversation } from './mark-conversation.ts';
 import { requestMailboxes, requestPdfPasswords } from './passwords.ts';
 import { requestUploadLinks, withUploadLink } from './upload-links.ts';
 
@@ -71,6 +72,7 @@ export async function rewriteMail(
   { facts, policy, policyOf }: PolicyContext<PolicySnapshot>,
   ports: PipelinePorts,
 ): Promise<RewrittenMail> {
+  await markConversation(mail, { facts, policy, policyOf }, ports.callMain);
   await prepareLaterNotices(mail, ports);
   const numberOutcome = await storeSubjectNumber(mail, facts, ports.callMain); // First: a password may go by SMS.
   const passwords = await requestPdfPasswords(mail, facts, subjectCommands(policy, facts), ports);

@@ -2,6 +2,7 @@
  * Outgoing mail without a running gateway. The log, the `keys` process, the CA and every stage up to `protect` are
  * real. Tests use real programs to check what recipients can read.
  */
+
 import assert from 'node:assert/strict';
 import { X509Certificate as NodeCertificate } from 'node:crypto';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
@@ -36,6 +37,7 @@ import { createRequestHandler } from '#node/mail/protect/requests/request-handle
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import { provisionOpenPgpKey } from '#node/pki/ca/openpgp-keys.ts';
 import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { ReadModels } from '#projections/read-models.ts';
 import {
@@ -111,6 +113,8 @@ export async function sendingStage(): Promise<SendingStage> {
     keys,
     validator: certificateValidator(models, validationHere(nowMs), nowMs),
     directory: createDirectoryCache({ models, fetch, keys, nowMs }),
+    settings: { hostname: 'gw.example.org' },
+    conversations: openMarkStore(gateway.layout.conversations, nowMs),
     learn: () => {},
     keepOpenPgpKey: () => {},
     areKept: async () => false,

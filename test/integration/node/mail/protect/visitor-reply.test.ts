@@ -5,7 +5,7 @@ import {
   CONTACT_SETTINGS_STREAM,
   contactSettingsDecider,
 } from '#domain/partners/contact/contact-settings.ts';
-import { visitorMessageId } from '#domain/policy/visitor-reply.ts';
+import { visitorMessageId } from '#domain/policy/conversation-marks.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
 import { alice, sendingStage } from './sending-stage.ts';

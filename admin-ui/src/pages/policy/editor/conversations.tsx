@@ -1,0 +1,70 @@
+/** Protected conversations: the offer to add their rule, and their settings. */
+import { Stack, TagsInput } from '@mantine/core';
+import { useTranslation } from 'react-i18next';
+import { api } from '../../../api/client.ts';
+import type { RuleSet } from '../../../api/types.ts';
+import { SecondaryButton } from '../../../components/buttons.tsx';
+import { SelectField } from '../../../components/fields.tsx';
+import { Card } from '../../../components/layout.tsx';
+import { ErrorNotice, Notice } from '../../../components/notice.tsx';
+import { Hint } from '../../../components/text.tsx';
+import { useAction } from '../../../components/use-action.ts';
+import { uniqueName } from './rule-templates.ts';
+import { withOptional } from './shared-fields.tsx';
+import type { Draft } from './use-draft.ts';
+
+/** Without `draft`, it only warns. */
+export function MissingConversationRule({ draft }: { draft: Draft | null }) {
+  const { t } = useTranslation();
+  const add = useAction(async (): Promise<void> => {
+    if (!draft) return;
+    const ruleName = uniqueName(draft.ruleSet.rules, t('conversations.ruleName'));
+    const { book } = await api.policy.withTemplate.mutate({
+      book: draft.ruleSet,
+      template: 'conversation',
+      ruleName,
+    });
+    draft.change(() => book);
+  });
+  return (
+    <>
+      <Notice tone="warn" title={t('conversations.missing')}>
+        <Stack gap="xs" align="flex-start">
+          {t('conversations.missingText')}
+          {draft && <SecondaryButton onClick={() => add.mutate()}>{t('conversations.add')}</SecondaryButton>}
+        </Stack>
+      </Notice>
+      <ErrorNotice error={add.error} />
+    </>
+  );
+}
+
+export function ConversationOptions({ ruleSet, onChange }: { ruleSet: RuleSet; onChange: Draft['change'] }) {
+  const { t } = useTranslation();
+  const { commands, lists = {}, conversationExceptions = [], conversationOverride = '' } = ruleSet;
+  const names = new Set(['', ...Object.keys(commands), conversationOverride]);
+  return (
+    <Card title={t('conversations.title')}>
+      <Hint>{t('conversations.text')}</Hint>
+      <TagsInput
+        label={t('conversations.exceptions')}
+        description={t('conversations.exceptionsHelp')}
+        placeholder="*@partner.example"
+        data={Object.keys(lists).map((name) => `list:${name}`)}
+        value={conversationExceptions}
+        onChange={(patterns) =>
+          onChange((current) =>
+            withOptional(current, 'conversationExceptions', patterns.length > 0 ? patterns : ''),
+          )
+        }
+      />
+      <SelectField
+        label={t('conversations.override')}
+        description={t('conversations.overrideHelp')}
+        value={conversationOverride}
+        onChange={(name) => onChange((current) => withOptional(current, 'conversationOverride', name))}
+        data={[...names].map((name) => ({ value: name, label: name || t('conversations.noOverride') }))}
+      />
+    </Card>
+  );
+}

@@ -1,0 +1,96 @@
+/**
+ * The keys that tie a message to its conversation, read from the fields that mail clients write. A key is a Message-ID in
+ * angle brackets, `index:` with the root of Outlook's Thread-Index, or `topic:` with a subject. Pure.
+ */
+import { Buffer } from 'node:buffer';
+import { fileNameOf } from '#domain/formats/mime/attachment.ts';
+import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
+import { fieldsNamed, firstValue, type Header } from '#domain/formats/mime/header.ts';
+import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { entitiesOf, type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
+
+const REFERENCE_FIELDS = ['in-reply-to', 'references', 'x-forwarded-message-id'];
+/** Of a longer field, the first and the latest count, as when a client trims it. */
+const IDS_MAX = 200;
+/** MS-OXOMSG §2.2.1.3. Each reply or forward appends five bytes. */
+const INDEX_ROOT_BYTES = 22;
+/** Enough for the header of an attached message. */
+const ATTACHED_BYTES_MAX = 256 * 1024;
+const TOPIC_CHARS_MAX = 1000;
+const TAGS = /\[[^\]]*\]|\{[^}]*\}/g;
+const REPLY_PREFIXES = /^(?:\s*\p{L}{1,6} ?[:：])+/u;
+
+/** The keys under which later messages will refer to this one. */
+export function ownKeys(header: Header): string[] {
+  // A client that trims References keeps the first entry.
+  const ids = [...idsIn(header, 'message-id').slice(0, 1), ...idsIn(header, 'references').slice(0, 1)];
+  const index = threadIndex(header);
+  // Exchange gives a message without an index one that the gateway never sees.
+  return [...ids, ...(index ? [indexKey(index)] : topicKeys(header))];
+}
+
+/** The keys of the messages that this one replies to, forwards or has attached. */
+export function referencedKeys(octets: Octets, root: MimeEntity): string[] {
+  const keys = parentKeys(root.header);
+  for (const entity of entitiesOf(root)) {
+    const attached = attachedHeader(octets, entity);
+    if (attached) keys.push(...messageIdKeys(attached), ...parentKeys(attached));
+  }
+  return [...new Set(keys)];
+}
+
+export const messageIdKeys = (header: Header): string[] => idsIn(header, 'message-id');
+
+function parentKeys(header: Header): string[] {
+  const ids = REFERENCE_FIELDS.flatMap((name) => idsIn(header, name));
+  const index = threadIndex(header);
+  if (!index) return ids;
+  if (ids.length > 0) return [...ids, indexKey(index)];
+  const isReply = index.length > INDEX_ROOT_BYTES || REPLY_PREFIXES.test(untaggedSubject(header));
+  return isReply ? [indexKey(index), ...topicKeys(header)] : [];
+}
+
+/** Also accepts IDs that are folded, encoded or written without brackets. */
+function idsIn(header: Header, name: string): string[] {
+  const ids = fieldsNamed(header, name).flatMap(({ value }) => {
+    const text = decodeEncodedWords(value);
+    return text.match(/<[^<>]+>|(?<![^\s,>])[^\s,<>@]+@[^\s,<>]+/g) ?? text.match(/^[^\s<>]+$/) ?? [];
+  });
+  if (ids.length > IDS_MAX) ids.splice(1, ids.length - IDS_MAX);
+  return ids.map((id) => `<${id.replace(/[\s<>]/g, '')}>`);
+}
+
+function threadIndex(header: Header): Buffer | null {
+  const value = firstValue(header, 'thread-index');
+  if (value === null) return null;
+  const index = Buffer.from(decodeEncodedWords(value), 'base64');
+  return index.length >= INDEX_ROOT_BYTES ? index : null;
+}
+
+const indexKey = (index: Buffer): string => `index:${index.toString('hex', 0, INDEX_ROOT_BYTES)}`;
+
+function topicKeys(header: Header): string[] {
+  const topic = untaggedSubject(header).replace(REPLY_PREFIXES, '').replace(/\s/g, '');
+  return [`topic:${topic}`];
+}
+
+const untaggedSubject = (header: Header): string =>
+  decodeEncodedWords(firstValue(header, 'subject') ?? '')
+    .slice(0, TOPIC_CHARS_MAX)
+    .replace(TAGS, '');
+
+/** Null if the entity is not an attached message. */
+function attachedHeader(octets: Octets, entity: MimeEntity): Header | null {
+  const isMessage = /^message\/(?:rfc822|global)$/.test(entity.contentType.value);
+  const [child] = entity.children;
+  if (child) return isMessage ? child.header : null;
+  if (!isMessage && !/\.eml$/i.test(fileNameOf(entity))) return null;
+  let start = Buffer.alloc(0);
+  for (const piece of decodedBody(octets, entity)) {
+    start = Buffer.concat([start, piece]);
+    if (start.length >= ATTACHED_BYTES_MAX) break;
+  }
+  const parsed = parseMime(octetsOf(start));
+  return parsed.kind === 'continue' ? parsed.mail.header : null;
+}

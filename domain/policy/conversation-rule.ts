@@ -1,0 +1,60 @@
+/** The ready-made rule that keeps protected conversations protected, which can be added to any rule set. Pure. */
+
+import type { Pass } from './actions.ts';
+import { testsConversation } from './compile.ts';
+import { commandsIn } from './condition.ts';
+import { rulesForOutgoing, takesAllOutgoing } from './content-templates.ts';
+import { isProtective } from './protection-downgrades.ts';
+import { confidentialConditions } from './protection-requests.ts';
+import type { Rule } from './rule.ts';
+import type { RuleSet } from './rule-set.ts';
+
+/** Whether a reply could leave unencrypted. A disabled rule for conversations counts as the operator's decision. */
+export function lacksConversationRule({ rules }: RuleSet): boolean {
+  if (rules.some(testsConversation) || !rules.some(startsConversations)) return false;
+  return !rulesForOutgoing(rules).every(isProtective);
+}
+
+const startsConversations = (rule: Rule): boolean =>
+  confidentialConditions(rule).length > 0 ||
+  rule.passes.some(({ actions }) => actions.some((action) => action.do === 'decrypt'));
+
+/** Returns null if a rule of that name exists. */
+export function withConversationRule(ruleSet: RuleSet, name = 'Protected conversation'): RuleSet | null {
+  const { rules } = ruleSet;
+  if (rules.some((rule) => rule.name === name)) return null;
+  const outgoing = rulesForOutgoing(rules);
+  const rule: Rule = {
+    name,
+    when: { all: [{ direction: 'outgoing' }, { protectedConversation: true }] },
+    passes: structuredClone(outgoing.findLast(isKeywordRule)?.passes ?? defaultPasses(outgoing)),
+  };
+  const next = outgoing.find((other) => !isProtective(other) || takesAllOutgoing(other));
+  return { ...ruleSet, rules: rules.toSpliced(next ? rules.indexOf(next) : rules.length, 0, rule) };
+}
+
+/** The rule for `{secure}` has the methods that the site has chosen. */
+const isKeywordRule = (rule: Rule): boolean =>
+  commandsIn(rule.when).includes('secure') &&
+  isProtective(rule) &&
+  rule.passes.some(({ actions }) => actions.some((action) => action.do === 'encrypt'));
+
+/** Keeps the virus scan, signature and archive copies of the general rule for outgoing mail. */
+function defaultPasses(outgoing: readonly Rule[]): Pass[] {
+  const general = outgoing.at(-1)?.passes ?? [];
+  const own = general.find(({ deliverTo }) => deliverTo === undefined)?.actions ?? [];
+  return [
+    ...general.filter(({ deliverTo }) => deliverTo !== undefined),
+    {
+      actions: [
+        ...own.filter((action) => action.do === 'scan' || action.do === 'sign'),
+        {
+          do: 'encrypt',
+          methods: ['smime', 'openpgp', 'pdf'],
+          otherwise: 'back-to-sender',
+          headers: 'copied',
+        },
+      ],
+    },
+  ];
+}

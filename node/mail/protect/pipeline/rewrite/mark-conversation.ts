@@ -1,0 +1,50 @@
+/** Records that a message starts or continues a protected conversation, before anyone can receive it and reply. */
+import type { PlannedMail } from '#domain/mail/stages.ts';
+import { ownKeys } from '#domain/mail/thread-keys.ts';
+import { writtenIn } from '#domain/mail/verdict.ts';
+import type { CompiledRuleSet } from '#domain/policy/compile.ts';
+import { isConfidential, MARK, type Marks } from '#domain/policy/conversation-marks.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import type { CallMain, PolicyContext } from '../contracts/requests.ts';
+
+export async function markConversation(
+  mail: PlannedMail,
+  { facts, policyOf }: PolicyContext<{ readonly book: CompiledRuleSet }>,
+  callMain: CallMain,
+): Promise<void> {
+  const inherited = facts.conversationMarks ?? 0;
+  const isEncrypted = mail.plans.some((plan) =>
+    startsConversation(mail, plan, policyOf(plan.recipient).book),
+  );
+  const marks =
+    inherited | browserMark(mail, inherited) | (isEncrypted ? MARK.encrypted | subjectMark(mail) : 0);
+  if (marks === 0) return;
+  // The header inside the encryption may differ from the outer one.
+  const headers = new Set([mail, ...mail.versions.values()].map(({ entity }) => entity.header));
+  await callMain('markConversation', { keys: [...new Set([...headers].flatMap(ownKeys))], marks });
+}
+
+function browserMark({ header }: PlannedMail, inherited: Marks): Marks {
+  const place = writtenIn(header.session)?.place;
+  if (place === undefined) return 0;
+  if (place === 'portal') return MARK.portal;
+  // A visitor who continues the conversation in webmail still has no password.
+  return place === 'webmail' && inherited !== MARK.visitor ? MARK.portal : MARK.visitor;
+}
+
+function subjectMark({ plans, versions }: PlannedMail): Marks {
+  const isHidden =
+    [...versions.values()].some(({ hidesSubject }) => hidesSubject) ||
+    plans.some(({ copies }) => copies.some(({ protection }) => protection.headers === 'hidden'));
+  return isHidden ? MARK.subjectHidden : 0;
+}
+
+function startsConversation(mail: PlannedMail, plan: RecipientPlan, ruleSet: CompiledRuleSet): boolean {
+  const { facts, from, versions, recipientFacts } = mail;
+  const encryption = versions.get(plan.recipient)?.verdict.encryption ?? 'none';
+  if (facts.isEncrypted || encryption !== 'none') return from === null || !ruleSet.encryptsEverything(from);
+  const recipient = recipientFacts.get(plan.recipient);
+  return (
+    facts.zone === 'inside' && recipient !== undefined && isConfidential(ruleSet, facts, recipient, plan)
+  );
+}

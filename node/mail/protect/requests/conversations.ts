@@ -1,0 +1,45 @@
+/** Looks up whether a message belongs to a protected conversation. */
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
+import { MARK, type Marks } from '#domain/policy/conversation-marks.ts';
+import type { Settings } from '#node/platform/config/settings.ts';
+import type { Job } from '#node/platform/runtime/scheduler.ts';
+import type { MarkStore } from '#node/storage/conversations/mark-store.ts';
+import type { ProtectContext } from '../context/context.ts';
+
+const VISITOR_ID = /^<\w{26}\.secure-contact@/i;
+const PORTAL_ID = /^<[0-9A-HJKMNP-TV-Z]{26}@(.+)>$/;
+
+export interface ConversationPorts extends Pick<ProtectContext, 'models'> {
+  readonly settings: Pick<Settings, 'hostname' | 'portal'>;
+  readonly conversations: Pick<MarkStore, 'find' | 'add'>;
+}
+
+export async function findConversation(ports: ConversationPorts, keys: readonly string[]): Promise<Marks> {
+  if (keys.length === 0) return 0;
+  const stored = await ports.conversations.find(keys);
+  return keys.reduce((marks, key, index) => marks | (stored[index] || marksByForm(ports, key)), 0);
+}
+
+/** Recognises the Message-IDs of our own pages without a record, which may have expired or predate the upgrade. */
+function marksByForm({ models, settings }: ConversationPorts, key: string): Marks {
+  if (models.contact.wasEverOpen && VISITOR_ID.test(key)) return MARK.visitor;
+  const domain = PORTAL_ID.exec(key)?.[1];
+  if (domain === undefined) return 0;
+  const isWebmail = models.webmail.hasServers() && models.people.domainOf(`postmaster@${domain}`) !== null;
+  // The portal uses the host name of whichever gateway took the reply.
+  const isPortal = settings.portal !== undefined && parentDomain(domain) === parentDomain(settings.hostname);
+  return isWebmail || isPortal ? MARK.portal : 0;
+}
+
+const parentDomain = (hostname: string): string => hostname.replace(/^[^.]+\.(?=.+\.)/, '');
+
+export const pruneConversationsJob = ({
+  conversations,
+  nowMs,
+  clock,
+}: Pick<ProtectContext, 'nowMs' | 'clock'> & { readonly conversations: MarkStore }): Job => ({
+  name: 'prune protected conversations',
+  intervalMs: HOUR_MS,
+  runAtStart: true,
+  run: () => conversations.prune(nowMs() - (clock?.doubt()?.earlierMs ?? 0)),
+});

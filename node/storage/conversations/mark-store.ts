@@ -1,0 +1,97 @@
+/** The marks of protected conversations, as `protect` writes and finds them. It also reads what other gateways have sent. */
+import { mkdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Marks } from '#domain/policy/conversation-marks.ts';
+import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { SyncedLines } from '#node/platform/files/synced-lines.ts';
+import {
+  type FindMarks,
+  fileSizes,
+  isExpired,
+  keyDigest,
+  monthAt,
+  newFileName,
+  readEntries,
+  toEntry,
+} from './mark-files.ts';
+import { MarkTable } from './mark-table.ts';
+
+const REFRESH_MS = 50; // Shorter than any reply takes, and long enough not to list the folder for every message.
+
+/** `find` and `add` reject with the code `unavailable` if the disk fails, so that the message waits. */
+export interface MarkStore {
+  readonly find: FindMarks;
+  /** Resolves when the marks are on stable storage. */
+  add(keys: readonly string[], marks: Marks): Promise<void>;
+  /** Deletes the files that have expired by `atMs`, and reads the others. */
+  prune(atMs: number): Promise<void>;
+  close(): Promise<void>;
+}
+
+export function openMarkStore(folder: string, nowMs: () => number): MarkStore {
+  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
+  let table = new MarkTable();
+  const offsets = new Map<string, number>();
+  let ownFile: { readonly month: string; readonly lines: SyncedLines } | null = null;
+  let refreshing: Promise<void> | null = null;
+  let refreshedAtMs = -Infinity;
+
+  async function readNewEntries(): Promise<void> {
+    const sizes = fileSizes(folder);
+    if ([...offsets.keys()].some((name) => !sizes.has(name))) {
+      table = new MarkTable();
+      offsets.clear();
+    }
+    for (const [name, size] of sizes) {
+      const offset = offsets.get(name) ?? 0;
+      if (size <= offset) continue;
+      offsets.set(name, await readEntries(join(folder, name), offset, (entry) => table.add(entry)));
+    }
+    refreshedAtMs = performance.now();
+  }
+
+  function refresh(): Promise<void> {
+    refreshedAtMs = -Infinity;
+    refreshing ??= readNewEntries().finally(() => {
+      refreshing = null;
+    });
+    return refreshing;
+  }
+
+  async function close(): Promise<void> {
+    const file = ownFile;
+    ownFile = null;
+    await file?.lines.close().catch(() => {}); // Whatever was confirmed has been synced.
+  }
+
+  return {
+    async find(keys) {
+      if (performance.now() - refreshedAtMs > REFRESH_MS) await refresh().catch(throwUnavailable);
+      return keys.map((key) => table.get(keyDigest(key)));
+    },
+    async add(keys, marks) {
+      const month = monthAt(nowMs());
+      if (ownFile?.month !== month) void close();
+      ownFile ??= { month, lines: new SyncedLines(join(folder, newFileName(month))) };
+      const entries = keys.map((key) => toEntry(keyDigest(key), marks));
+      await ownFile.lines.append(...entries).catch((error: NodeJS.ErrnoException) => {
+        if (error.syscall === 'fdatasync') void close(); // The next attempt starts a new file.
+        throwUnavailable(error);
+      });
+      for (const entry of entries) table.add(entry);
+    },
+    async prune(atMs) {
+      await refresh();
+      for (const name of fileSizes(folder).keys()) if (isExpired(name, atMs)) rmSync(join(folder, name));
+      await refresh();
+    },
+    close,
+  };
+}
+
+function throwUnavailable(cause: Error): never {
+  const error = new Error(`the record of protected conversations is unavailable: ${cause.message}`, {
+    cause,
+  });
+  throw Object.assign(error, { code: 'unavailable' });
+}

@@ -1,0 +1,192 @@
+/**
+ * Replies and forwards through a real gateway, with the header fields that mail clients write.
+ *
+ * @story
+ */
+import assert from 'node:assert/strict';
+import { randomBytes, randomUUID } from 'node:crypto';
+import { rmSync } from 'node:fs';
+import { after, before, it } from 'node:test';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+import { opensslPartner } from '../../support/gateway/openssl.ts';
+import { submit } from '../../support/gateway/submit.ts';
+import { until } from '../../support/gateway/until.ts';
+import {
+  alice,
+  linkIn,
+  messagePath,
+  type WebmailStage,
+  webmailStage,
+} from '../../support/gateway/webmail-stage.ts';
+import { filledForm } from '../../support/gateway/written-form.ts';
+import { cli } from '../../support/node/admin/cli/cli-run.ts';
+
+const SECRET = 'The result was positive';
+const PATIENT = 'patient@client.example';
+const WAIT_MS = 60_000;
+const health = ruleSetTemplate('health');
+const TEMPLATE: RuleSet = { ...health, rules: health.rules.map(({ monitor: _, ...rule }) => rule) };
+const RELAY: RuleSet['rules'][number] = {
+  name: 'Relay',
+  when: { always: true },
+  passes: [{ actions: [{ do: 'nothing' }] }],
+};
+
+let stage: WebmailStage;
+let secureId: string;
+
+before(async () => {
+  stage = await webmailStage();
+  await publish(TEMPLATE);
+});
+after(() => stage?.gateway.remove());
+
+async function publish(book: RuleSet): Promise<void> {
+  const { admin } = stage.gateway;
+  const { version } = await admin.query<{ version: number }>('policy.state');
+  await admin.change('policy.saveDraft', { book, version });
+  await admin.change('policy.publish', { version: version + 1, reason: 'test' });
+}
+
+async function sealgate(...words: string[]): Promise<string> {
+  const { out, err } = await cli('--config', stage.gateway.settingsFile)(...words);
+  return `${out}${err}`;
+}
+
+async function send(fields: string[], { subject = 'Re: Test', body = SECRET, to = PATIENT } = {}) {
+  const headers = fields.map((field) => `${field}\r\n`).join('');
+  const id = await stage.send({ to: [to], subject, body, headers });
+  const { text } = await stage.carrierFor(to, id);
+  return { id, text, isEncrypted: text.includes('application/pdf') && !text.includes(SECRET) };
+}
+
+const isEncrypted = async (...fields: string[]): Promise<boolean> => (await send(fields)).isEncrypted;
+
+/** `rest` continues the header. Returns the Message-ID. */
+async function receive(from: string, rest: string): Promise<string> {
+  const id = `<${randomUUID()}@client.example>`;
+  const mail = `From: ${from}\r\nTo: ${alice}\r\nMessage-ID: ${id}\r\n${rest}`;
+  await submit(stage.gateway.outsidePort, { from, to: [alice], mail });
+  await stage.carrierFor(alice, id);
+  return id;
+}
+
+const threadIndex = (...blocks: Buffer[]): string =>
+  `Thread-Index: ${Buffer.concat(blocks).toString('base64')}`;
+
+it("encrypts replies to and forwards of the sender's own [secure] message, and nothing else", async () => {
+  const root = randomBytes(22);
+  secureId = (await send([threadIndex(root)], { subject: '[secure] Test' })).id;
+  assert.ok(await isEncrypted(threadIndex(root, randomBytes(10))));
+  assert.ok(await isEncrypted(`X-Forwarded-Message-Id: ${secureId}`));
+  const reply = await send([`References: ${secureId} <internal@example.org>`]);
+  assert.ok(reply.isEncrypted);
+  assert.ok(reply.text.includes(`References: ${secureId}`));
+  const body = `Message-ID: ${secureId}\r\n\r\n${SECRET}`;
+  assert.ok((await send(['Content-Type: message/rfc822'], { body })).isEncrypted);
+  const plain = await send([threadIndex(randomBytes(22))], { subject: 'Test' });
+  assert.deepEqual([plain.isEncrypted, await isEncrypted(`In-Reply-To: ${plain.id}`)], [false, false]);
+});
+
+it('follows the conversation through an unencrypted reply and a colleague', async () => {
+  const reply = await receive(PATIENT, `In-Reply-To: ${secureId}\r\n\r\nThanks\r\n`);
+  const internal = await send([`In-Reply-To: ${reply}`], { to: 'bob@example.org' });
+  assert.ok(internal.text.includes(SECRET));
+  assert.ok(await isEncrypted(`In-Reply-To: ${internal.id}`));
+});
+
+it('keeps the subject hidden after a match of the content', async () => {
+  const { id } = await send([], { subject: 'Biopsy', body: 'NHS number 943 476 5919' });
+  const reply = await send([`In-Reply-To: ${id}`], { subject: 'Re: Biopsy' });
+  assert.ok(reply.isEncrypted);
+  assert.doesNotMatch(reply.text, /Biopsy/);
+});
+
+it('encrypts an automatic reply, which may quote the original', async () => {
+  const id = '<away@example.org>';
+  const mail = `From: ${alice}\r\nMessage-ID: ${id}\r\nAuto-Submitted: auto-replied\r\nIn-Reply-To: ${secureId}\r\n\r\n${SECRET}\r\n`;
+  await submit(stage.gateway.insidePort, { from: '', to: [PATIENT], mail });
+  assert.match((await stage.carrierFor(PATIENT, id)).text, /application\/pdf/);
+});
+
+it('protects what arrived encrypted, unless the partner encrypts everything', async (t) => {
+  await publish({ ...TEMPLATE, conversationExceptions: ['*@bank.example'] });
+  const partner = opensslPartner(PATIENT);
+  t.after(() => partner.remove());
+  const certificate = partner.file('alice.pem');
+  partner.run(
+    ['cms', '-verify', '-noverify', '-certsout', partner.file('all.pem'), '-signer', certificate],
+    (await send([])).text,
+  );
+  const encrypted = partner.run(
+    ['cms', '-encrypt', '-aes256', '-crlfeol', partner.file('all.pem')],
+    `\r\n${SECRET}`,
+  );
+  const id = await receive('lab@lab.example', `Subject: Sample 7\r\n${encrypted}`);
+  const onlyIndex = await send([threadIndex(randomBytes(27))], { subject: 'WG: [encrypted] Sample 7' });
+  assert.ok(onlyIndex.isEncrypted);
+  assert.ok(await isEncrypted(`In-Reply-To: ${id}`));
+  const routine = await receive('news@bank.example', `Subject: Rates\r\n${encrypted}`);
+  assert.equal(await isEncrypted(`In-Reply-To: ${routine}`), false);
+});
+
+it('lets only the sender override, for one message', async () => {
+  const commands = { ...TEMPLATE.commands, unprotect: 'unprotect' };
+  await publish({ ...TEMPLATE, commands, conversationOverride: 'unprotect' });
+  const lifted = await send([`In-Reply-To: ${secureId}`], { subject: '{unprotect} Directions' });
+  assert.equal(lifted.isEncrypted, false);
+  const planted = await receive(
+    PATIENT,
+    `Subject: {unprotect} Hi\r\nIn-Reply-To: ${lifted.id}\r\n\r\nHi\r\n`,
+  );
+  assert.doesNotMatch((await stage.carrierFor(alice, planted)).text, /\{unprotect/);
+  assert.ok(await isEncrypted(`In-Reply-To: ${planted}`));
+});
+
+it('warns about a rule set without the rule, and adds it', async () => {
+  const warns = async (): Promise<boolean> =>
+    (await sealgate('status')).includes('add-template conversation');
+  await publish({
+    ...TEMPLATE,
+    rules: TEMPLATE.rules.filter(({ name }) => name !== 'Protected conversation'),
+  });
+  await until(warns, WAIT_MS, () => 'no alert');
+  assert.match(await sealgate('policy', 'add-template', 'conversation'), /added 'Protected conversation'/);
+  await sealgate('policy', 'publish', '--reason', 'test');
+  await until(
+    async () => !(await warns()),
+    WAIT_MS,
+    () => 'the alert remains',
+  );
+  const reply = ['--sender', alice, '--recipient', PATIENT, '--header', `In-Reply-To: ${secureId}`];
+  assert.match(await sealgate('policy', 'explain', ...reply), /encrypted PDF/);
+});
+
+it('protects a reply to a webmail message under any rules, even without a record of it', async () => {
+  const { gateway } = stage;
+  const mia = 'mia@client.example';
+  const actions = [{ do: 'encrypt', methods: ['webmail'], otherwise: 'hold' }];
+  await stage.publish([
+    { name: 'Webmail', when: { direction: 'outgoing' }, passes: [{ actions }] },
+    RELAY,
+  ] as never);
+  const id = await stage.send({ to: [mia], subject: 'Results', body: SECRET });
+  const link = linkIn(await gateway.arrival(mia));
+  await stage.publish([RELAY]);
+  const visitor = stage.visitor();
+  await visitor.signIn(mia, await stage.passwordFor(id));
+  const password = 'green piano over seven hills';
+  await visitor.post('/password', { token: await visitor.token('/password'), password, again: password });
+  const page =
+    (await visitor.get(`${await messagePath(visitor, link)}/answer`)).headers.get('location') ?? '';
+  const { form, action } = await filledForm(visitor, page.replace('../..', ''), { message: 'Thanks' });
+  await visitor.post(action, form);
+  const { text } = await gateway.arrival(alice, ({ sender }) => sender === mia);
+  assert.ok((await send([threadIndex(randomBytes(27))], { subject: 'FW: Results' })).isEncrypted);
+
+  await gateway.stop();
+  rmSync(gateway.layout.conversations, { recursive: true });
+  await gateway.start();
+  assert.ok(await isEncrypted(`In-Reply-To: ${/^Message-ID: (\S+)/m.exec(text)?.[1]}`));
+});

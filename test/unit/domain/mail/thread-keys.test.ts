@@ -1,0 +1,46 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { parseMime } from '#domain/formats/mime/tree.ts';
+import { ownKeys, referencedKeys } from '#domain/mail/thread-keys.ts';
+
+const ORIGINAL = 'Message-ID: <id@a.example>\nReferences: <root@a.example>\nSubject: Re: Lab results';
+
+function parse(text: string) {
+  const octets = octetsOf(Buffer.from(`${text}\n\n`.replaceAll('\n', '\r\n')));
+  const parsed = parseMime(octets);
+  assert.ok(parsed.kind === 'continue');
+  return { octets, entity: parsed.mail };
+}
+
+function isRelated(text: string): boolean {
+  const { octets, entity } = parse(text);
+  const own = ownKeys(parse(ORIGINAL).entity.header);
+  return referencedKeys(octets, entity).some((key) => own.includes(key));
+}
+
+const index = (bytes: number): string => `Thread-Index: ${Buffer.alloc(bytes, 1).toString('base64')}`;
+const attached = (type: string): string =>
+  `Content-Type: multipart/mixed; boundary=b\n\n--b\nContent-Type: ${type}\nContent-Transfer-Encoding: base64\n\n${btoa(`${ORIGINAL}\n\nText`)}\n--b--`;
+
+it('finds the original however a client refers to it', () => {
+  for (const text of [
+    'In-Reply-To: id@a.example',
+    "In-Reply-To: <id@a.example> (Ann's message of Monday)",
+    'In-Reply-To: <id@a.\n example>',
+    'In-Reply-To: =?utf-8?q?=3Cid=40a=2Eexample=3E?=',
+    'References: <x@b>,<id@a.example><y@b>',
+    `References: <root@a.example>${'\n <x@b>'.repeat(500)}`,
+    `References:${'\n <x@b>'.repeat(500)} <id@a.example>`,
+    `${index(27)}\nSubject: AW: [EXTERNAL] Lab results`,
+    `${index(22)}\nSubject: TR : Lab results`,
+    attached('message/rfc822'),
+    attached('application/octet-stream; name=Results.EML'),
+  ])
+    assert.ok(isRelated(text), text);
+});
+
+it('does not relate messages that only share a subject', () => {
+  assert.ok(!isRelated(`${index(22)}\nSubject: Lab results`));
+  assert.ok(!isRelated(`${index(27)}\nIn-Reply-To: <x@b>\nSubject: Re: Lab results`));
+});

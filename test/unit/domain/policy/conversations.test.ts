@@ -1,0 +1,167 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { compileRuleSet } from '#domain/policy/compile.ts';
+import { conversationFacts, isConfidential, MARK } from '#domain/policy/conversation-marks.ts';
+import { lacksConversationRule, withConversationRule } from '#domain/policy/conversation-rule.ts';
+import { decide } from '#domain/policy/decide.ts';
+import { decideAndRecord, parseDecision, serialiseDecision } from '#domain/policy/decision-record.ts';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import type { MailFacts, RecipientFacts } from '#domain/policy/facts.ts';
+import { formatReason } from '#domain/policy/reasons.ts';
+import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
+import { schemaOfRuleSet } from '#domain/policy/rule-set-record.ts';
+import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
+
+const mail: MailFacts = {
+  zone: 'inside',
+  listener: 'inside',
+  peerTls: false,
+  receivedAtMs: 0,
+  sender: 'alice@example.org',
+  author: 'alice@example.org',
+  whyNotOurs: '',
+  isBounce: false,
+  senderIsOurs: true,
+  senderEnrolled: false,
+  subject: 'Hello',
+  sizeBytes: 1000,
+  attachments: [],
+  priority: 'normal',
+  sensitivity: null,
+  labels: [],
+  isEncrypted: false,
+  isSigned: false,
+  isCalendar: false,
+  isSealed: false,
+  commands: new Set(),
+  header: () => [],
+};
+const patient: RecipientFacts = {
+  address: 'patient@client.example',
+  isOurs: false,
+  enrolled: false,
+  possible: { smime: false, openpgp: false, pdf: true, webmail: true },
+  impossibleBecause: { smime: 'no certificate', openpgp: 'no key', pdf: '' },
+  hasPdfPassword: false,
+};
+
+const rule = (name: string, when: object, ...actions: object[]) => ({ name, when, passes: [{ actions }] });
+const encrypt = (method: string, more = {}) => ({
+  do: 'encrypt',
+  methods: [method],
+  otherwise: 'back-to-sender',
+  ...more,
+});
+const RELAY = rule('relay', { always: true }, { do: 'nothing' });
+const CONVERSATION = rule('conversation', { protectedConversation: true }, encrypt('pdf'));
+
+function parse(rules: object[], options = {}): RuleSet {
+  const parsed = parseRuleSet({
+    version: 1,
+    commands: { secure: 'secure', plain: 'plain' },
+    rules,
+    ...options,
+  });
+  assert.ok('book' in parsed, JSON.stringify(parsed));
+  return parsed.book;
+}
+
+/** Also checks that the decision replays. */
+function plan(ruleSet: RuleSet, marks: number, facts: Partial<MailFacts> = {}, recipient = patient) {
+  const compiled = compileRuleSet(ruleSet);
+  const view = {
+    mail: { ...mail, ...conversationFacts(marks), ...facts },
+    recipients: [recipient],
+    past: [],
+    isPortalCopy: false,
+    wordsGiven: [],
+  };
+  const decided = decideAndRecord(() => compiled, view, []);
+  const record = serialiseDecision({
+    spoolId: '',
+    atMs: 0,
+    position: '1',
+    words: 8,
+    ruleBooks: [],
+    ...decided,
+  });
+  assert.deepEqual(
+    decide(() => compiled, parseDecision(record).view),
+    decided.plans,
+  );
+  return decided.plans[0]!;
+}
+
+const protection = (...input: Parameters<typeof plan>) => plan(...input).copies[0]?.protection;
+
+it('encrypts a protected conversation under every template', () => {
+  for (const name of [...RULE_SET_TEMPLATES, 'health', 'finance', 'legal'] as const) {
+    const { rule, copies } = plan(ruleSetTemplate(name, ['ceo@example.org']), MARK.encrypted);
+    assert.deepEqual([rule, copies[0]?.protection.encrypt], ['Protected conversation', 'pdf'], name);
+  }
+});
+
+it('encrypts a reply to a portal message without a rule, by the method that the recipient uses', () => {
+  const relay = parse([RELAY]);
+  assert.equal(protection(relay, MARK.portal)?.encrypt, 'pdf');
+  assert.equal(
+    protection(relay, MARK.portal, {}, { ...patient, hasWebmailAccount: true })?.encrypt,
+    'webmail',
+  );
+  assert.equal(protection(relay, MARK.encrypted)?.encrypt, null);
+});
+
+it('quarantines a bounce that could quote a portal message', () => {
+  const unreachable = { ...patient, possible: { smime: false, openpgp: false, pdf: false } };
+  const bounce = { sender: null, author: null, isBounce: true };
+  assert.equal(plan(parse([RELAY]), MARK.portal, bounce, unreachable).end.kind, 'hold');
+});
+
+it('allows an emailed code only in a conversation with a visitor alone', () => {
+  const template = ruleSetTemplate('where-possible');
+  assert.deepEqual(protection(template, MARK.visitor)?.signIn, ['email']);
+  for (const other of [MARK.portal, MARK.encrypted])
+    assert.equal(protection(parse([RELAY]), MARK.visitor | other)?.encrypt, 'pdf');
+});
+
+it('never takes a message past a stricter rule', () => {
+  const exemption = rule('exemption', { protectedConversation: true }, { do: 'nothing' });
+  for (const first of [CONVERSATION, exemption]) {
+    for (const marks of [MARK.encrypted, MARK.portal]) {
+      const above = (action: object) => parse([first, rule('strict', { always: true }, action)]);
+      assert.equal(plan(above({ do: 'hold' }), marks).end.kind, 'hold');
+      assert.equal(plan(above(encrypt('smime')), marks).end.kind, 'back-to-sender');
+      assert.equal(protection(above(encrypt('pdf', { headers: 'hidden' })), marks)?.headers, 'hidden');
+    }
+  }
+});
+
+it('records an override, which needs permission and does not cover portal messages', () => {
+  const command = { commands: new Set(['plain']) };
+  const allowed = parse([CONVERSATION, RELAY], { conversationOverride: 'plain' });
+  const { copies, reasons } = plan(allowed, MARK.encrypted, command);
+  assert.equal(copies[0]?.protection.encrypt, null);
+  assert.match(reasons.map(formatReason).join(), /sender lifted the protection/);
+  assert.equal(protection(allowed, MARK.portal, command)?.encrypt, 'pdf');
+  assert.equal(protection(parse([CONVERSATION, RELAY]), MARK.encrypted, command)?.encrypt, 'pdf');
+  assert.ok('problems' in parseRuleSet({ ...allowed, conversationOverride: 'unknown' }));
+});
+
+it('starts a conversation with a keyword, even if another rule applies, but not with a sender', () => {
+  const ruleSet = ruleSetTemplate('board-and-hr', ['alice@example.org']);
+  const starts = (facts: MailFacts): boolean =>
+    isConfidential(compileRuleSet(ruleSet), facts, patient, plan(ruleSet, 0, facts));
+  assert.deepEqual([starts(mail), starts({ ...mail, commands: new Set(['secure']) })], [false, true]);
+});
+
+it('offers the rule where it is needed, with the methods of the rule for {secure}', () => {
+  const old = parse([rule('secure', { command: 'secure' }, encrypt('webmail')), RELAY]);
+  const added = withConversationRule(old)!;
+  assert.deepEqual([old, added, DEFAULT_RULE_SET].map(lacksConversationRule), [true, false, false]);
+  assert.equal(protection(added, MARK.encrypted)?.encrypt, 'webmail');
+});
+
+it('is not published to gateways that would ignore it', () => {
+  assert.equal(schemaOfRuleSet(parse([CONVERSATION], { commands: { sms: 'sms=' } })), 8);
+  assert.equal(schemaOfRuleSet(parse([RELAY], { conversationExceptions: ['*@bank.example'] })), 8);
+});

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { appendFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { it, type TestContext } from 'node:test';
+import { dataFiles } from '#node/admin/backup/data-files.ts';
+import { layoutOf } from '#node/platform/config/layout.ts';
+import { keyDigest, newFileName, searchFiles, toEntry } from '#node/storage/conversations/mark-files.ts';
+import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
+
+function setUp(t: TestContext) {
+  const layout = layoutOf(mkdtempSync(join(tmpdir(), 'sealgate-marks-')));
+  const clock = { nowMs: Date.parse('2030-03-15') };
+  const store = openMarkStore(layout.conversations, () => clock.nowMs);
+  t.after(async () => {
+    await store.close();
+    rmSync(layout.root, { recursive: true });
+  });
+  return { layout, folder: layout.conversations, clock, store };
+}
+
+it('unites the marks of a key, and keeps them for a restart, a dry run and a backup', async (t) => {
+  const { layout, folder, store } = setUp(t);
+  const keys = Array.from({ length: 10_000 }, (_, n) => `<${n}@example.org>`);
+  await store.add(keys, 4);
+  await store.add(['<7@EXAMPLE.org>'], 2);
+  const wanted = [...keys, '<other@example.org>'];
+  const expected = [...keys.map((_, n) => (n === 7 ? 6 : 4)), 0];
+  assert.deepEqual(await openMarkStore(folder, Date.now).find(wanted), expected);
+  assert.deepEqual(await searchFiles(folder, wanted), expected);
+  assert.deepEqual([...dataFiles(layout)], [join(folder, readdirSync(folder)[0]!)]);
+});
+
+it('reads a line that another gateway sends in two pieces', async (t) => {
+  const { folder, store, clock } = setUp(t);
+  const path = join(folder, newFileName('2030-03'));
+  const line = `${toEntry(keyDigest('<a@b>'), 4)}\n`;
+  writeFileSync(path, `damaged\n${line.slice(0, 5)}`);
+  assert.deepEqual(await store.find(['<a@b>']), [0]);
+  appendFileSync(path, line.slice(5));
+  await store.prune(clock.nowMs);
+  assert.deepEqual(await store.find(['<a@b>']), [4]);
+});
+
+it('forgets a conversation 24 months after the month of its last message', async (t) => {
+  const { folder, store, clock } = setUp(t);
+  const keys = ['<ended@b>', '<continued@b>'];
+  await store.add(keys, 4);
+  clock.nowMs = Date.parse('2030-04-01');
+  await store.add(['<continued@b>'], 4);
+  await store.prune(Date.parse('2032-03-31'));
+  assert.deepEqual(await store.find(keys), [4, 4]);
+  await store.prune(Date.parse('2032-04-01'));
+  assert.deepEqual(await store.find(keys), [0, 4]);
+  assert.deepEqual(await searchFiles(folder, keys), [0, 4]);
+});
+
+it('makes the message wait if its marks cannot be written', async (t) => {
+  const { folder, store } = setUp(t);
+  rmSync(folder, { recursive: true });
+  await assert.rejects(store.add(['<a@b>'], 4), { code: 'unavailable' });
+});
