@@ -20,6 +20,7 @@ import { CloudFailure, type CloudPorts } from './cloud/cloud-api.ts';
 import { cloudEntries } from './cloud/cloud-entries.ts';
 import { readCloud } from './cloud/read-cloud.ts';
 import type { SyncWarning } from './directories-types.ts';
+import { withNestedMembers } from './nested-groups.ts';
 
 const keyOf = (dn: string): string => entryKey(normaliseDn(dn));
 const nameOf = ({ dn }: DirectoryEntry): string => entryKey(commonName(dn));
@@ -167,6 +168,13 @@ async function readFrom(
   if (people.entries.length === 0) return { kind: 'failed', detail: 'no entries match' };
   const groups = await searchGroups(ports, request, groupsFilter, people.entries);
   if (groups.kind !== 'ok') return groups;
+  const complete =
+    groupsFilter === ''
+      ? groups
+      : await withNestedMembers(groups.entries, people.entries, (filter) =>
+          searchGroups(ports, request, filter, people.entries),
+        );
+  if (complete.kind !== 'ok') return complete;
   const dynamicFilter = `(&${groupsFilter.replace(/^(?!\().+/, '($&)')}${DYNAMIC_GROUPS})`;
   const dynamic = await searchGroups(ports, request, dynamicFilter, []);
   if (dynamic.kind !== 'ok') return dynamic;
@@ -182,7 +190,7 @@ async function readFrom(
     kind: 'ok',
     server: request.server,
     people: people.entries,
-    groups: groups.entries,
+    groups: complete.entries,
     certificates: certificates.entries,
     notAsked,
     warnings: warning(

@@ -38,7 +38,7 @@ const RESPONSE_BYTES_MAX = 48 * 1024 * 1024; // 100,000 users with five groups e
 const TIMEOUT_MS = 60_000;
 
 /** Avoid `!`: with a class that OpenLDAP does not know, it makes the whole filter match nothing. */
-const FILTERS = {
+export const FILTERS = {
   people: '(&(|(objectClass=person)(objectClass=user))(|(mail=*)(proxyAddresses=*)))',
   logins: '(&(|(objectClass=person)(objectClass=user))(|(mail=*)(proxyAddresses=*)(userPrincipalName=*)))',
   groups:

@@ -97,7 +97,7 @@ const userSchema = z.looseObject({
   employeeOrgData: z.object({ division: text, costCenter: text }).nullish(),
 });
 const groupSchema = z.object({ ...addressed, displayName: text, visibility: text });
-const memberSchema = z.object({ id: z.string().min(1), '@odata.type': text, mail: text });
+const memberSchema = z.object({ id: z.string().min(1), '@odata.type': z.string(), mail: text });
 // Graph's reference shows the purpose both as a string and as an object.
 const mailboxSchema = z.object({
   userPurpose: text.or(z.object({ value: text }).transform(({ value }) => value)),

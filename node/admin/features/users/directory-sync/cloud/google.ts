@@ -80,10 +80,12 @@ interface Listing<T> {
   readonly path: string;
   readonly item: z.ZodType<T> & { readonly shape: object };
   readonly parameters?: Record<string, string>;
+  /** The statuses that stand for an empty list. */
+  readonly expected?: readonly number[];
 }
 
 async function list<T>(api: CloudApi, listing: Listing<T>, sampleSize: number | undefined): Promise<T[]> {
-  const { what, path, item, parameters } = listing;
+  const { what, path, item, parameters, expected = [] } = listing;
   const query = new URLSearchParams({
     ...parameters,
     maxResults: String(sampleSize ?? PAGE_SIZES[what]),
@@ -98,8 +100,7 @@ async function list<T>(api: CloudApi, listing: Listing<T>, sampleSize: number | 
     const next = token ? `${url}&pageToken=${encodeURIComponent(token)}` : undefined;
     return { items: parsed(z.array(item), page[what] ?? []), next };
   };
-  // A group may have been deleted since it was listed, or belong to another customer.
-  const first = await api.call(url, { expected: what === 'members' ? [404] : [] });
+  const first = await api.call(url, { expected });
   if (first.status !== 200) return [];
   return allPages(pageOf(first.body), async (next) => pageOf((await api.call(next)).body));
 }
@@ -133,14 +134,25 @@ export async function readGoogle(api: CloudApi, query: CloudQuery): Promise<Clou
   const domainOf = (address: string): string => address.slice(address.lastIndexOf('@')).toLowerCase();
   const domains = new Set([...users, ...listed].flatMap(({ addresses }) => addresses.map(domainOf)));
   const everybody = users.map(({ id }): Member => ({ id, isGroup: false }));
+  /** Nested groups in an unknown domain, which is either a secondary one or another customer's. */
+  const possiblyForeign = new Set<string>();
   const membersOf = async (group: string): Promise<Member[]> => {
     const path = `groups/${encodeURIComponent(group)}/members`;
-    const members = await list(api, { what: 'members', path, item: memberSchema }, sampleSize);
+    // A group may have been deleted since it was listed, and another customer's cannot be read.
+    const expected = possiblyForeign.has(group) ? [403, 404] : [404];
+    const members = await list(api, { what: 'members', path, item: memberSchema, expected }, sampleSize);
     return members.flatMap(({ email = '', id = email, type }): Member[] => {
       if (type === 'CUSTOMER') return everybody; // "All users in the organisation".
-      // A user whom the filter left out stays out, and another customer's group cannot be read.
+      // A user whom the filter left out stays out.
       const isExternal = email !== '' && !domains.has(domainOf(email));
-      return [{ id, isGroup: type === 'GROUP' && !isExternal, address: isExternal ? email : undefined }];
+      if (!isExternal) return [{ id, isGroup: type === 'GROUP' }];
+      if (type !== 'GROUP') return [{ id, isGroup: false, address: email }];
+      possiblyForeign.add(id);
+      // Its address is a member whether or not it can be read.
+      return [
+        { id, isGroup: true },
+        { id: `${id}-address`, isGroup: false, address: email },
+      ];
     });
   };
   const { groups, outsiders } = await withMembers(listed, (ids) => Promise.all(ids.map(membersOf)));

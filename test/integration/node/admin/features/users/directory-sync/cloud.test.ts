@@ -368,3 +368,18 @@ describe('Google Workspace', () => {
     assert.match(await finding('google'), /^permission: delegate the scopes/);
   });
 });
+
+it("reads a nested Google group in a secondary domain, and keeps only the address of another customer's", async () => {
+  cloud.groups.push({ id: 'g4', name: 'Executives', members: ['emil'], isFilteredOut: true });
+  const members = [
+    { id: 'g4', email: 'executives@groups.example.org', type: 'GROUP' },
+    { id: 'g9', email: 'auditors@other.example', type: 'GROUP' },
+  ];
+  cloud.intercept = (url) => {
+    if (isMembers(url)) return { status: 200, body: { kind: 'admin#directory#members', members } };
+    return url.pathname.endsWith('/g9/members') ? apiError(403, 'forbidden') : null;
+  };
+  await connect('google', {}, { groupsFilter: 'name=Staff' });
+  for (const address of ['emil@example.org', 'auditors@other.example'])
+    assert.deepEqual(about(address).groups, ['Staff']);
+});

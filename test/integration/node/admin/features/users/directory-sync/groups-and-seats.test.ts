@@ -116,6 +116,12 @@ describe('groups outside the user search base', () => {
     await assertGroups('jo', ['Local', 'Mid', 'Top']);
   });
 
+  it('keep the members of nested groups that the group filter omits', async () => {
+    await connect({ groupsFilter: '(cn=Top)' });
+    assert.deepEqual([groupsOf('jo'), groupsOf('kim')], [['Top'], []]);
+    await connect();
+  });
+
   it('add no members through a name that they share with another group', async () => {
     slapd.add(group(`cn=Local,${GROUPS}`, dnOf('kim')) + group(`cn=Paris,${GROUPS}`, `cn=Local,${GROUPS}`));
     await sync();

@@ -1,0 +1,77 @@
+/** Adds to LDAP groups the members of the nested groups that the group filter omits. */
+
+import { commonName, normaliseDn } from '#domain/users/cell-values.ts';
+import { entryKey } from '#domain/users/list-entry.ts';
+import { FILTERS } from '#node/admin/features/users/directory/read-server.ts';
+import { escapeFilterValue } from '#node/platform/fetch/filter-text.ts';
+import type { DirectoryEntry, DirectoryResult } from '#node/platform/fetch/port.ts';
+
+const TERMS_CHARS_MAX = 3500; // `fetch` accepts filters of up to 4,000 characters.
+
+const dnKey = (dn: string): string => entryKey(normaliseDn(dn));
+const texts = (values: readonly Uint8Array[] = []): string[] =>
+  values.map((value) => Buffer.from(value).toString('utf8'));
+const memberDns = ({ attributes }: DirectoryEntry): string[] => [
+  ...texts(attributes.member),
+  ...texts(attributes.uniquemember),
+];
+
+/** Searches by name, because servers differ in how a filter can match a DN. */
+function* groupFilters(dns: readonly string[]): Generator<string> {
+  let terms = '';
+  for (const name of new Set(dns.map(commonName))) {
+    const term = `(cn=${escapeFilterValue(name)})`;
+    if (terms.length + term.length > TERMS_CHARS_MAX) {
+      yield `(&${FILTERS.groups}(|${terms}))`;
+      terms = '';
+    }
+    terms += term;
+  }
+  if (terms !== '') yield `(&${FILTERS.groups}(|${terms}))`;
+}
+
+export async function withNestedMembers(
+  groups: readonly DirectoryEntry[],
+  users: readonly DirectoryEntry[],
+  search: (filter: string) => Promise<DirectoryResult>,
+): Promise<DirectoryResult> {
+  const seen = new Set([...groups, ...users].map(({ dn }) => dnKey(dn)));
+  const omitted = new Map<string, DirectoryEntry>();
+  for (let level = groups; level.length > 0; ) {
+    const unknown = level.flatMap(memberDns).filter((dn) => /^cn=/i.test(dn) && !seen.has(dnKey(dn)));
+    const wanted = new Set(unknown.map(dnKey));
+    for (const key of wanted) seen.add(key);
+    const found: DirectoryEntry[] = [];
+    for (const filter of groupFilters(unknown)) {
+      const result = await search(filter);
+      if (result.kind !== 'ok') return result;
+      found.push(...result.entries.filter(({ dn }) => wanted.has(dnKey(dn))));
+    }
+    for (const group of found) omitted.set(dnKey(group.dn), group);
+    level = found;
+  }
+  // A primary group does not list its members.
+  const links = users.flatMap(({ dn, attributes }) =>
+    texts(attributes.memberof).map((group) => ({ dn, group })),
+  );
+  const linksByGroup = Map.groupBy(links, ({ group }) => dnKey(group));
+
+  function flatten(group: DirectoryEntry): DirectoryEntry {
+    const parts = new Set([group]);
+    const members = new Set(memberDns(group));
+    for (const part of parts) {
+      for (const dn of memberDns(part)) {
+        const nested = omitted.get(dnKey(dn));
+        if (nested) parts.add(nested);
+        else members.add(dn);
+      }
+      for (const { dn } of linksByGroup.get(dnKey(part.dn)) ?? []) members.add(dn);
+    }
+    if (parts.size === 1) return group;
+    const member = [...members].map((dn) => Buffer.from(dn));
+    const memberuid = [...parts].flatMap(({ attributes }) => attributes.memberuid ?? []);
+    return { dn: group.dn, attributes: { ...group.attributes, member, uniquemember: [], memberuid } };
+  }
+
+  return { kind: 'ok', entries: groups.map(flatten) };
+}
