@@ -4,14 +4,16 @@
  *
  * The request is a JSON POST with `Sealgate-Timestamp` (Unix seconds), `Sealgate-Order` (the same for the same
  * password, so that repeats can be detected) and `Sealgate-Signature` (Ed25519 over `timestamp.order.body`, in
- * base64url). Only a 2xx response counts as success. docs/guides/pdfmail.md describes the messenger's side.
+ * base64url). Only a 2xx response without an error in its body counts as success.
+ * docs/guides/pdfmail.md describes the messenger's side.
  */
 import type { Language } from '#domain/kernel/language.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
+import { errorInBody } from '#node/platform/fetch/error-body.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 
 const TIMEOUT_MS = 10_000; // A message is waiting; a slow messenger is retried later.
-const RESPONSE_BYTES_MAX = 4096; // The response body is ignored.
+const RESPONSE_BYTES_MAX = 4096;
 
 export interface MessengerOrder {
   /** The stream and version of the event that carries the password. */
@@ -49,7 +51,6 @@ export async function postToMessenger(
       'sealgate-signature': Buffer.from(signature).toString('base64url'),
     },
   });
-  return result.kind === 'ok'
-    ? { kind: 'done' }
-    : { kind: 'failed', detail: `${result.kind}: ${result.detail}` };
+  const detail = result.kind === 'ok' ? errorInBody(result.bytes) : `${result.kind}: ${result.detail}`;
+  return detail === null ? { kind: 'done' } : { kind: 'failed', detail };
 }

@@ -1,4 +1,5 @@
 /** One-time codes that let a recipient reply to a PDF without its password, if the message's rule allows them. */
+
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
@@ -13,6 +14,7 @@ import { type CodePorts, issueCode, verifyCode } from '../codes/one-time-codes.t
 import { type NoticePorts, sendNotice } from '../notices/send-notice.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
 import type { Sms } from '../sms/sms.ts';
+import { mayHaveBeenSent } from '../sms/sms.ts';
 
 export interface SignInCodeDeps extends CodePorts, NoticePorts {
   readonly models: ReadModels;
@@ -51,8 +53,8 @@ export async function sendSignInCode(
       language,
     );
     const text = noticeTexts(language)('code.reply.sms', { ...facts, organisation });
-    const { kind } = await deps.sms.sendSms({ to: channel.to, text });
-    return { kind: kind === 'sent' ? kind : 'unavailable' };
+    const result = await deps.sms.sendSms({ to: channel.to, text });
+    return { kind: mayHaveBeenSent(result) ? 'sent' : 'unavailable' };
   }
   const nowMs = deps.nowMs();
   await sendNotice(deps, {

@@ -11,6 +11,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { openSecret, type ProtectContext } from '../context/context.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
+import { missingConfirmation } from './confirmation.ts';
 
 const TIMEOUT_MS = 8000; // A user is waiting for the page.
 const RESPONSE_BYTES_MAX = 65_536;
@@ -29,7 +30,14 @@ export interface SmsMessage {
 }
 
 /** `sent`: the provider has accepted the SMS, or it is in the queue. `detail` never contains the number, text or secret. */
-export type ProviderResult = { readonly kind: 'sent' } | { readonly kind: 'failed'; readonly detail: string };
+export type ProviderResult =
+  | { readonly kind: 'sent' }
+  | {
+      readonly kind: 'failed';
+      readonly detail: string;
+      /** The status was 2xx, and without `successText` the meaning of the body is not certain. */
+      readonly isUncertain?: true;
+    };
 
 const failed = (detail: string): ProviderResult => ({ kind: 'failed', detail });
 
@@ -68,7 +76,12 @@ async function request(
   if (result.kind !== 'ok') return failed(result.detail.replace(/(https?:\/\/[^\s/?]+)\S*/g, '$1'));
   if (result.status < 200 || result.status > 299) return failed(`HTTP status ${result.status}`);
   const { successText } = provider;
-  if (successText === null || Buffer.from(result.bytes).includes(successText)) return { kind: 'sent' };
+  if (successText === null) {
+    const why = missingConfirmation(result.status, result.bytes);
+    if (why === null) return { kind: 'sent' };
+    return { kind: 'failed', detail: `${why}; if the SMS has arrived, set successText`, isUncertain: true };
+  }
+  if (Buffer.from(result.bytes).includes(successText)) return { kind: 'sent' };
   return failed(`the response does not contain "${successText}"`);
 }
 

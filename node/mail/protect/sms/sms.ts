@@ -18,6 +18,10 @@ export interface Sms {
   sendSms(message: SmsMessage): Promise<ProviderResult | { readonly kind: 'limited' }>;
 }
 
+/** Enough for a sign-in code, which the user can request again. A password needs `sent`. */
+export const mayHaveBeenSent = (result: Awaited<ReturnType<Sms['sendSms']>>): boolean =>
+  result.kind === 'sent' || (result.kind === 'failed' && result.isUncertain === true);
+
 export function smsSender(ports: NumberPorts & ProviderPorts & Pick<ProtectContext, 'layout' | 'log'>): Sms {
   const { models, layout, log, nowMs } = ports;
   /** The times of the recent attempts for each number. */

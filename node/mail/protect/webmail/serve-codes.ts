@@ -33,7 +33,7 @@ import { type CodePorts, issueCode, verifyCode, verifyShortPassword } from '../c
 import type { ProtectContext } from '../context/context.ts';
 import { sendNotice } from '../notices/send-notice.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
-import type { Sms } from '../sms/sms.ts';
+import { mayHaveBeenSent, type Sms } from '../sms/sms.ts';
 import { handleRequest, type RequestHandler } from './serve-requests.ts';
 
 /** The minimum time for a response that must not reveal whether an account exists. */
@@ -142,6 +142,6 @@ async function textCode(
 ): Promise<boolean> {
   const { organisation } = brandingOfDomain(models, domainOf(sender).toLowerCase(), language);
   const host = URL.parse(webmailUrlOf(models, sender) ?? '')?.hostname ?? '';
-  const { kind } = await sms.sendSms({ to, text: codeSms(language, { code, organisation, host }) });
-  return kind === 'sent';
+  const result = await sms.sendSms({ to, text: codeSms(language, { code, organisation, host }) });
+  return mayHaveBeenSent(result);
 }

@@ -9,13 +9,14 @@ import type { AlarmChannel } from '#domain/admin/operators/alert-channels.ts';
 import { openPassword } from '#node/admin/server/api/server-passwords.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { syslogAddress } from '#node/platform/config/syslog-address.ts';
+import { errorInBody } from '#node/platform/fetch/error-body.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import { openSyslog } from '#node/platform/syslog/syslog-link.ts';
 import { type EmailDeps, sendAlertEmail } from './alert-emails.ts';
 import { type AlertMessage, headline, linesOf } from './alert-messages.ts';
 
-const WEBHOOK_LIMITS = { timeoutMs: 10_000, bytesMax: 1024 * 1024 }; // The response body is ignored.
+const WEBHOOK_LIMITS = { timeoutMs: 10_000, bytesMax: 1024 * 1024 };
 const BASE64_SECRET = 'whsec_';
 const SYSLOG_SEVERITIES = { red: 2, amber: 4, calm: 5 } as const; // Critical, warning, notice.
 
@@ -85,7 +86,11 @@ async function post(
     ...(secret !== null && { 'webhook-signature': signature(secret, `${id}.${timestamp}.`, body) }),
   };
   const result = await fetch.post({ url, body, headers, trust, ...WEBHOOK_LIMITS });
-  if (result.kind === 'ok') return;
+  if (result.kind === 'ok') {
+    const error = errorInBody(result.bytes);
+    if (error !== null) throw new Error(error);
+    return;
+  }
   if (isUnknownCa(result.code))
     throw new Error(`${result.detail}; if it is from your own CA, name that CA (--trust)`);
   const hint =

@@ -87,7 +87,7 @@ before(async () => {
   const post: FetchPort['post'] = async ({ headers, body }) => {
     orders.push(`${headers['sealgate-order']} ${Buffer.from(body).toString('utf8')}`);
     return messengerAnswers
-      ? ({ kind: 'ok', body: new Uint8Array() } as unknown as Awaited<ReturnType<FetchPort['post']>>)
+      ? ({ kind: 'ok', bytes: new Uint8Array() } as unknown as Awaited<ReturnType<FetchPort['post']>>)
       : { kind: 'refused', detail: 'not now' };
   };
   ports = {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { smsSettingsSchema } from '#domain/partners/sms/sms-settings.ts';
-import { smsSender } from '#node/mail/protect/sms/sms.ts';
+import { mayHaveBeenSent, smsSender } from '#node/mail/protect/sms/sms.ts';
 import type { ExchangeRequest } from '#node/platform/fetch/port.ts';
 
 const to = '+41791234567';
@@ -25,7 +25,7 @@ function stage(t: TestContext, settings: object, response: object = {}) {
     fetch: {
       async exchange(request: ExchangeRequest) {
         requests.push(request);
-        return { kind: 'ok', status: 200, bytes: Buffer.from('error 7'), ...response };
+        return { kind: 'ok', status: 200, bytes: Buffer.from('sent'), ...response };
       },
     },
     layout: { smsUsage: join(folder, 'usage') },
@@ -79,6 +79,29 @@ it('reports a failure without the request or the response', async (t) => {
       kind: 'failed',
       detail,
     });
+});
+
+it('without successText, counts only a recognised confirmation as sent', async (t) => {
+  const responses = [
+    ['sent', 202, '0: Accepted for delivery'],
+    ['sent', 201, '{"status":"queued","error_code":null,"body":"error"}'],
+    ['sent', 200, 'OK'],
+    ['sent', 200, '{"message-count":"1","messages":[{"status":"0"}]}'],
+    ['failed', 200, '{"message-count":"2","messages":[{"status":"0"},{"status":"9"}]}'],
+    ['failed', 200, '{"status":"SUCCESS","data":{"messages":[{"status":"INSUFFICIENT_CREDIT"}]}}'],
+    ['failed', 202, '{"messages":[{"error":"no credit"}]}'],
+    ['failed', 200, '{"status":0}'],
+    ['failed', 200, 'ERR: 301, No credit left'],
+    ['failed', 200, 'success=0'],
+    ['failed', 200, '500'],
+    ['failed', 200, '<html>Sign in'],
+  ] as const;
+  for (const [kind, status, body] of responses) {
+    const sms = stage(t, { provider: GET }, { status, bytes: Buffer.from(body) }).start();
+    const result = await sms.sendSms({ to, text });
+    assert.equal(result.kind, kind, body);
+    assert.ok(mayHaveBeenSent(result), 'a sign-in code stays valid');
+  }
 });
 
 it('limits concurrent SMS to one number for an hour', async (t) => {
