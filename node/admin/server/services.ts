@@ -62,6 +62,7 @@ import { discoveryService } from '#node/admin/features/pki/discovery/discovery-s
 import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { hsmKeysService } from '#node/admin/features/pki/hsm-keys/hsm-keys-service.ts';
 import { importsService } from '#node/admin/features/pki/imports/imports-service.ts';
+import { keySearchAlerts } from '#node/admin/features/pki/key-search/key-search-alerts.ts';
 import { keySearchService } from '#node/admin/features/pki/key-search/key-search-service.ts';
 import { masterKeyService } from '#node/admin/features/pki/master-key/master-key-service.ts';
 import { rootMaintenance } from '#node/admin/features/pki/public-roots/maintain-roots.ts';
@@ -208,6 +209,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     sms: smsAlerts(deps),
     scanners: scannerAlerts(scanners),
     discovery: discoveryAlerts(deps),
+    keySearch: keySearchAlerts(deps),
     signIn: breakGlassAlerts(deps),
     contentAccess: accessAlerts(deps, access),
     singleSignOn: providerAlerts(models),

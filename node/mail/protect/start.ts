@@ -222,7 +222,7 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
     process.exit(1); // The supervisor restarts the process; messages stay in the spool.
   });
   const state = pipelineStateWriter(layout);
-  const search = partnerKeySearch({ models, fetch, keys, nowMs });
+  const search = partnerKeySearch({ models, fetch, keys, layout, nowMs, log });
   const authorities = shutdown.add(watchAuthorities(layout, nowMs));
   const forgetSigners = async (): Promise<void> =>
     authorities.forget((address, atMs) => models.erasures.covers(address, atMs));

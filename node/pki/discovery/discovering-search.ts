@@ -36,8 +36,6 @@ interface Lookup {
   /** Resolves to the reason for a failure, or to null. */
   readonly failure: Promise<string | null>;
   state: 'running' | 'failed' | 'done';
-  /** A DNS error was taken to mean that the domain publishes nothing. */
-  isAssumed?: boolean;
   /** For the message trace; null if the domain's statement was found. */
   summary: Message | null;
 }
@@ -71,12 +69,9 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
       failure = isLogUnavailable(error) ? 'the event log is not writable' : (error as Error).message;
     }
     const code = found.dnssec.kind === 'unvalidated' ? 'domainKeyLookup.unvalidated' : 'domainKeyLookup.none';
-    const assumedFrom = found.dnssec.kind === 'none' ? found.dnssec.assumedFrom : undefined;
-    const detail = failure ?? assumedFrom;
-    lookup().isAssumed = assumedFrom !== undefined;
-    lookup().summary = reason(detail === undefined ? code : 'domainKeyLookup.failed', {
+    lookup().summary = reason(failure === null ? code : 'domainKeyLookup.failed', {
       domain,
-      detail: detail ?? '',
+      detail: failure ?? '',
     });
     return failure;
   }
@@ -85,7 +80,7 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
     const failure = discover(domain, () => lookup).then((why) => {
       const { keys, issued } = inForce(domain) ?? {};
       const hasExpired = keys?.some(({ expiresAt }) => expiresAt !== null && expiresAt <= nowMs());
-      lookup.untilMs = nowMs() + (why !== null || hasExpired || lookup.isAssumed ? MINUTE_MS : HOUR_MS);
+      lookup.untilMs = nowMs() + (why !== null || hasExpired ? MINUTE_MS : HOUR_MS);
       lookup.issued = issued;
       lookup.state = why === null ? 'done' : 'failed';
       return why;

@@ -1,11 +1,10 @@
 /** Fetches what a domain publishes. A domain that publishes nothing costs one DNS query. Never rejects. */
-import { randomBytes } from 'node:crypto';
 import type { VerifiedStatement } from '#domain/pki/discovery/discovered-domain.ts';
 import { HTTPS_POINTER, isDiscoveryRecord, isWithdrawal } from '#domain/pki/discovery/statement.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { queryDane } from '#node/pki/key-search/sources.ts';
 import { TXT } from '#node/platform/fetch/dns-query.ts';
-import type { DnsResult, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { documentUrl, recordName } from './locations.ts';
 import { readStatement, withKeys } from './verify-statement.ts';
 
@@ -16,8 +15,7 @@ const DNS_NAME_CHARS_MAX = 253;
 const BLOCK = /^-----BEGIN [A-Z ]+-----\n(?:[\w-]+: .*\n)*\n?((?:[A-Za-z0-9+/]+={0,2}\n)+)/gm;
 
 export type ChannelResult =
-  /** `assumedFrom` is the DNS error that was taken to mean this. */
-  | { readonly kind: 'none'; readonly assumedFrom?: string }
+  | { readonly kind: 'none' }
   /** DNS has a statement, but the zone is unsigned or the resolver does not validate. */
   | { readonly kind: 'unvalidated'; readonly text: string }
   | { readonly kind: 'failed'; readonly why: string }
@@ -37,13 +35,11 @@ const failure = ({ message }: Error): ChannelResult => ({ kind: 'failed', why: m
 export async function lookUpDomain(ports: Ports, domain: string): Promise<DomainLookup> {
   const name = recordName(domain);
   if (domain.startsWith('[') || name.length > DNS_NAME_CHARS_MAX) return { dnssec: NONE, https: NONE };
-  const response = await announcementOf(ports.fetch, domain).catch(
-    ({ message }: Error) => ({ kind: 'failed', detail: message }) as const,
-  );
+  const response = await ports.fetch
+    .askDns({ name, type: TXT, timeoutMs: TIMEOUT_MS })
+    .catch(({ message }: Error) => ({ kind: 'failed', detail: message }) as const);
   if (response.kind !== 'ok') {
-    const why = `${name}: ${response.detail}`;
-    const result: ChannelResult =
-      response.kind === 'broken-zone' ? { kind: 'none', assumedFrom: why } : { kind: 'failed', why };
+    const result: ChannelResult = { kind: 'failed', why: `${name}: ${response.detail}` };
     return { dnssec: result, https: result };
   }
   const texts = response.records.map((record) => Buffer.from(record).toString('latin1'));
@@ -54,33 +50,6 @@ export async function lookUpDomain(ports: Ports, domain: string): Promise<Domain
   ]);
   return { dnssec, https };
 }
-
-/**
- * Some zones fail for every name that they lack, for example because of a broken wildcard. They publish nothing, and their
- * mail must not wait. A signed zone still counts as failed, since an attacker could cause the same errors.
- */
-async function announcementOf(
-  fetch: FetchPort,
-  domain: string,
-): Promise<DnsResult | { readonly kind: 'broken-zone'; readonly detail: string }> {
-  const txt = (name: string): Promise<DnsResult> => fetch.askDns({ name, type: TXT, timeoutMs: TIMEOUT_MS });
-  const unknownName = (): Promise<DnsResult> => txt(`_${randomBytes(6).toString('hex')}.${domain}`);
-  const first = await txt(recordName(domain));
-  if (!isServerFailure(first)) return first;
-  const [before, apex] = await Promise.all([unknownName(), txt(domain)]);
-  if (!isServerFailure(before) || apex.kind !== 'ok' || apex.validated) return first;
-  // During an outage, the resolver may still have the domain's TXT records. Nobody asks for this type.
-  const live = await fetch.dnsRecords({ name: domain, type: 'PTR', timeoutMs: TIMEOUT_MS, fresh: true });
-  if (live.kind !== 'none' && live.kind !== 'ok') return first;
-  // An outage may have just ended. Resolvers cache failures (RFC 9520), so only a new name is sure to show that.
-  const [second, after] = await Promise.all([txt(recordName(domain)), unknownName()]);
-  if (!isServerFailure(second) || !isServerFailure(after)) return second;
-  return { kind: 'broken-zone', detail: second.detail };
-}
-
-/** A timeout or a lost connection says nothing about the zone. */
-const isServerFailure = (result: DnsResult): result is FetchFailure & { readonly code: 'ESERVFAIL' } =>
-  result.kind === 'failed' && result.code === 'ESERVFAIL';
 
 async function fromDns(
   { fetch, nowMs }: Ports,

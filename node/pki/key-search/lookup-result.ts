@@ -14,8 +14,6 @@ export type LookupResult =
       readonly found: FoundKeys;
       /** Why the domain is assumed to have no Web Key Directory. */
       readonly note?: string;
-      /** No web server could be reached. That is an outage if the domain is known to have a directory. */
-      readonly isUnreachable?: true;
       /** Why part of the lookup failed. There may be more keys. */
       readonly incomplete?: string;
     }
@@ -42,8 +40,10 @@ export const RESPONSE_BYTES_MAX = 2 * 1024 * 1024;
 
 export const NOT_FOUND: LookupResult = { kind: 'answered', found: { certificates: [], openPgp: [] } };
 
-export const openPgpFile = (bytes: Uint8Array): LookupResult =>
-  bytes.length === 0 ? NOT_FOUND : { kind: 'answered', found: { certificates: [], openPgp: [bytes] } };
+export const openPgpFile = (bytes: Uint8Array): LookupResult => ({
+  kind: 'answered',
+  found: { certificates: [], openPgp: [bytes] },
+});
 
 export function failed({ kind, detail }: FetchFailure): LookupResult {
   return { kind: kind === 'refused' || kind === 'too-large' ? 'refused' : 'silent', why: detail };
@@ -58,10 +58,13 @@ export function badStatus({ status, retryAtMs }: { status: number; retryAtMs?: n
   };
 }
 
-/** A web page, as catch-all sites and firewalls serve it with status 200. Some key servers wrap a key in one. */
-export function isWebPage(bytes: Uint8Array): boolean {
+/** The first byte of a signature, public key or marker packet, in both header formats (RFC 9580 §4.2). */
+const FIRST_BYTES = [0x88, 0x89, 0x8a, 0x98, 0x99, 0x9a, 0xa8, 0xc2, 0xc6, 0xca];
+
+/** Catch-all sites, firewalls and failing servers send other things with status 200. Some key servers wrap a key in a web page. */
+export function looksLikeOpenPgp(bytes: Uint8Array): boolean {
   const body = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-  return /^\s*</.test(body.toString('utf8', 0, 1024)) && !body.includes('-----BEGIN PGP PUBLIC KEY BLOCK');
+  return FIRST_BYTES.includes(body[0] ?? 0) || body.includes('-----BEGIN PGP PUBLIC KEY BLOCK');
 }
 
 export function splitAddress(address: string): { readonly local: string; readonly domain: string } {

@@ -14,12 +14,12 @@ import { type KeySource, sourcesFor } from '#domain/pki/partners/key-search.ts';
 import type { SignMethod } from '#domain/policy/facts.ts';
 import { joinReasons, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type LookupResult, NOT_FOUND } from './lookup-result.ts';
 import { isKeyServer, querySource } from './sources.ts';
+import { type OutagePorts, wkdWithOutageDetection } from './wkd-outages.ts';
 
 const CACHE_MS = 3_600_000; // A key that a partner publishes on request is found within the hour.
 const NO_DIRECTORY_MS = 300_000; // A closed port may be a restart.
@@ -27,7 +27,6 @@ const RETRY_WAIT_MS = 2000; // Messages that wait for a failing server must not 
 const REFRESH_MS = 20 * CACHE_MS; // Including the wait for a key's turn, a revocation reaches us within a day.
 const REQUEST_MS = 60_000; // Longer than a message waits: a slow server's answer serves the next attempt.
 const REFRESH_RETRY_MS = 60_000; // Doubles with each failed refresh, up to CACHE_MS.
-const DIRECTORY_KNOWN_MS = 72 * CACHE_MS; // Covers an outage over a weekend. After that the directory may have been discontinued.
 const ENTRIES_MAX = 50_000; // A busy hour's addresses, at a few hundred bytes each.
 
 type Failure = Exclude<LookupResult, { kind: 'answered' }>;
@@ -51,11 +50,9 @@ export interface Refreshed {
   done(): void;
 }
 
-interface SearchPorts {
+interface SearchPorts extends OutagePorts {
   readonly models: Pick<ReadModels, 'keySearch' | 'reach'>;
-  readonly fetch: FetchPort;
   readonly keys: Pick<KeysPort, 'openToken'>;
-  readonly nowMs: () => number;
 }
 
 export interface PartnerKeySearch {
@@ -68,23 +65,23 @@ export interface PartnerKeySearch {
    * The same result is returned until `used` is called, because a message that is retried needs it again.
    */
   ask(source: string, address: string, withinMs: number): Promise<LookupResult>;
-  /** Call once the result has been recorded or discarded. */
-  used(source: string, address: string): void;
+  /** Call once the result has been recorded or discarded. With a `problem`, it counts as a failed lookup from now on. */
+  used(source: string, address: string, problem?: string): void;
   /** A summary of the recent lookups for this address. Empty if there were none. */
   summaryFor(address: string): Reason;
   /** For a waiting message: repeats the lookups that are due, and returns true if they found something new. */
   hasNewKeys(address: string, methods: readonly SignMethod[]): Promise<boolean>;
 }
 
-export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): PartnerKeySearch {
+export function partnerKeySearch(ports: SearchPorts): PartnerKeySearch {
+  const { models, fetch, keys, nowMs } = ports;
   const cache = new Map<string, CacheEntry>();
   const paused = new Map<string, { readonly untilMs: number; readonly failure: Failure }>();
   const refreshed = new Map<
     string,
     { readonly untilMs: number; readonly seen: string; readonly failures?: number }
   >();
-  /** By server: when it last returned a key. */
-  const servedAtMs = new Map<string, number>();
+  const queryWkd = wkdWithOutageDetection(ports);
   const keyOf = (source: string, address: string): string => `${source}\n${addressKey(address)}`;
   /** Servers know an address without its subaddress tag. */
   const baseAddress = (address: string): string => models.reach.namesOf(address).at(-1) ?? address;
@@ -101,12 +98,12 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
     const pause = paused.get(rateLimitKey);
     if (pause && pause.untilMs > nowMs()) return { ...pause.failure, retryAtMs: pause.untilMs };
     const { waitMs } = search();
-    const running = querySource(source, keys, { fetch, address, fingerprint, timeoutMs: REQUEST_MS }).catch(
-      (error: Error): LookupResult => ({ kind: 'silent', why: error.message }),
-    );
+    const lookup = { fetch, address, fingerprint, timeoutMs: REQUEST_MS };
+    const query = source.kind === 'wkd' ? queryWkd(lookup) : querySource(source, keys, lookup);
+    const running = query.catch((error: Error): LookupResult => ({ kind: 'silent', why: error.message }));
     if ((await within(waitMs, running)) === null)
       updatePause(rateLimitKey, { kind: 'silent', why: `no answer within ${waitMs} ms` });
-    const response = detectOutage(server, await running);
+    const response = await running;
     updatePause(rateLimitKey, response);
     return response;
   }
@@ -118,15 +115,6 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
     if (response.kind === 'silent' && !response.isIsolated)
       remember(paused, server, { untilMs: retryTime(nowMs(), response.retryAtMs), failure: response });
     else paused.delete(server);
-  }
-
-  /** A closed port or a wrong certificate does not mean "no key" at a Web Key Directory that has served keys recently. */
-  function detectOutage(server: string, response: LookupResult): LookupResult {
-    if (hasKeys(response)) remember(servedAtMs, server, nowMs());
-    const isKnown = nowMs() - (servedAtMs.get(server) ?? Number.NEGATIVE_INFINITY) < DIRECTORY_KNOWN_MS;
-    return isKnown && response.kind === 'answered' && response.isUnreachable
-      ? { kind: 'silent', why: `${response.note}, although it served keys recently` }
-      : response;
   }
 
   function isDue(source: KeySource, address: string): boolean {
@@ -208,10 +196,17 @@ export function partnerKeySearch({ models, fetch, keys, nowMs }: SearchPorts): P
       if (response.kind === 'answered') entry.seen = digestOf(response);
       return response;
     },
-    used(name, recipient) {
+    used(name, recipient, problem) {
       const entry = cache.get(keyOf(name, baseAddress(recipient)));
       // Keep a failure or a new request that has replaced the result meanwhile.
-      if (entry?.summary.code === 'lookup.found') entry.answer = null;
+      if (entry?.summary.code !== 'lookup.found') return;
+      entry.answer = null;
+      if (problem === undefined) return;
+      const failure = { kind: 'silent', why: problem } as const;
+      entry.answer = Promise.resolve(failure);
+      entry.summary = describeAnswer(name, failure);
+      entry.untilMs = retryTime(nowMs());
+      entry.seen = ''; // The same response must be read again, or it would pass as "no key".
     },
     summaryFor(recipient) {
       const address = baseAddress(recipient);

@@ -1,6 +1,6 @@
 /** Queries one key source using its protocol. Never rejects for network errors. */
 
-import { hash } from 'node:crypto';
+import { hash, randomBytes } from 'node:crypto';
 import type { KeySource } from '#domain/pki/partners/key-search.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -13,30 +13,37 @@ import type {
   ExchangeRequest,
   ExchangeResult,
   FetchFailure,
+  FetchPort,
 } from '#node/platform/fetch/port.ts';
 import { isUnknownCa } from '#node/platform/fetch/trust-options.ts';
 import type { LookupRequest, LookupResult } from './lookup-result.ts';
 import {
   badStatus,
   failed,
-  isWebPage,
+  looksLikeOpenPgp,
   NOT_FOUND,
   openPgpFile,
   RESPONSE_BYTES_MAX,
   splitAddress,
 } from './lookup-result.ts';
 
-/** No HTTPS service for this name: a closed port, no TLS, or the certificate of a parked site. */
-const NO_SERVICE = /ECONNREFUSED|EPROTO|ERR_SSL_|CERT_ALTNAME_INVALID|DEPTH_ZERO_SELF_SIGNED/;
+/** No HTTPS service for this name: no TLS, or the certificate of a parked site. */
+const NO_SERVICE = /EPROTO|ERR_SSL_|CERT_ALTNAME_INVALID|DEPTH_ZERO_SELF_SIGNED/;
 /** The server sent no CA certificate, as carelessly configured web servers do. */
 const NO_CHAIN = 'UNABLE_TO_VERIFY_LEAF_SIGNATURE';
+const NOT_A_KEY = 'the response is not a key';
 const CA_HINT = 'if a proxy or firewall inspects TLS, put its CA in fetch.tlsCaFile';
 /** How web firewalls block a client: AWS WAF also with 202 (challenge) and 405 (CAPTCHA), ModSecurity often with 406. */
 const BLOCKED = [202, 403, 405, 406, 418, 451];
 
 type Request = (url: string, options?: Partial<ExchangeRequest>) => Promise<ExchangeResult>;
 
-export async function queryWkd({ fetch, address, timeoutMs }: LookupRequest): Promise<LookupResult> {
+/** `refusedBy` is the host that refused the connection. */
+type WkdResult = LookupResult & { readonly refusedBy?: string | undefined };
+
+type WkdRequest = Omit<LookupRequest, 'fetch'> & { readonly fetch: Pick<FetchPort, 'exchange'> };
+
+export async function queryWkd({ fetch, address, timeoutMs }: WkdRequest): Promise<WkdResult> {
   const { local, domain } = splitAddress(address);
   if (domain.startsWith('[')) return NOT_FOUND; // An address literal.
   const file = `hu/${wkdName(local)}?l=${encodeURIComponent(local)}`;
@@ -47,8 +54,22 @@ export async function queryWkd({ fetch, address, timeoutMs }: LookupRequest): Pr
   if (
     response.kind === 'ok' ||
     !(response.isNoName || response.code === 'EUNRESOLVED' || response.code === 'EAI_AGAIN')
-  )
-    return wkdResult(response, advanced, request);
+  ) {
+    const result = await wkdResult(response, advanced, request);
+    if (result.kind !== 'answered' || !result.note) return result;
+    // Unless it comes from a DNS wildcard, this host name exists only for the directory, so the directory is down.
+    const other = await request(`https://openpgpkey-${randomBytes(6).toString('hex')}.${domain}/`, {
+      method: 'HEAD',
+      redirects: 'none',
+    });
+    if (other.kind === 'ok' || !(other.isNoName || other.code === 'EAI_AGAIN')) return result;
+    return {
+      kind: 'silent',
+      why: `${result.note}, although openpgpkey.${domain} exists`,
+      isIsolated: true,
+      refusedBy: result.refusedBy,
+    };
+  }
   const direct = `https://${domain}/.well-known/openpgpkey/${file}`;
   const result = await wkdResult(await request(direct), direct, request);
   // After a DNS failure the first host may exist, so only a key settles the matter.
@@ -63,25 +84,25 @@ const noDirectory = (why: string): LookupResult & { kind: 'answered' } => ({
   note: `no Web Key Directory: ${why}`,
 });
 
-async function wkdResult(response: ExchangeResult, url: string, request: Request): Promise<LookupResult> {
+async function wkdResult(response: ExchangeResult, url: string, request: Request): Promise<WkdResult> {
   if (response.kind !== 'ok') return wkdFailureResult(response, url, request);
   const { status, bytes } = response;
-  if (status === 200) return isWebPage(bytes) ? noDirectory('a web page') : openPgpFile(bytes);
+  if (status === 200) return looksLikeOpenPgp(bytes) ? openPgpFile(bytes) : noDirectory(NOT_A_KEY);
+  if (status === 404 || status === 410) return NOT_FOUND;
   if (BLOCKED.includes(status)) {
     // Many sites deny paths that start with a dot. A firewall that blocks the gateway blocks the home page too.
     const home = await request(new URL('/', url).href, { method: 'HEAD' });
-    return home.kind === 'ok' && home.status === 200 ? noDirectory(`status ${status}`) : badStatus(response);
+    if (home.kind !== 'ok' || home.status !== 200) return badStatus(response);
+    // A directory in object storage responds with 403 for a missing key, but serves its policy file.
+    const policy = status === 403 ? await request(new URL('../policy', url).href, { method: 'HEAD' }) : null;
+    return policy?.kind === 'ok' && policy.status === 200 ? NOT_FOUND : noDirectory(`status ${status}`);
   }
-  return status === 408 || status === 429 || status >= 500 || isRedirect(status)
+  return status === 407 || status === 408 || status === 429 || status >= 500 || isRedirect(status)
     ? badStatus(response)
-    : NOT_FOUND;
+    : noDirectory(`status ${status}`);
 }
 
-async function wkdFailureResult(
-  response: FetchFailure,
-  url: string,
-  request: Request,
-): Promise<LookupResult> {
+async function wkdFailureResult(response: FetchFailure, url: string, request: Request): Promise<WkdResult> {
   if (response.isNoName) return NOT_FOUND;
   if (response.kind === 'timeout') return failed(response);
   if (response.kind === 'too-large') return noDirectory(response.detail);
@@ -93,10 +114,11 @@ async function wkdFailureResult(
     return isCatchAll ? noDirectory('a redirect to a home page') : failed(response);
   }
   const { kind, code = '', detail, isProxied } = first;
+  if (code === 'ECONNREFUSED') return { ...noDirectory(detail), refusedBy: new URL(url).host };
   // On the host that exists only for the directory, an expired certificate is an outage.
   const isAbandonedSite = code === 'CERT_HAS_EXPIRED' && !url.startsWith('https://openpgpkey.');
   if (kind === 'refused' || isAbandonedSite || NO_SERVICE.test(code) || (code === NO_CHAIN && !isProxied))
-    return { ...noDirectory(detail), isUnreachable: true };
+    return noDirectory(detail);
   // Behind TLS inspection every directory has a certificate from an unknown CA.
   return failed(isUnknownCa(code) ? { ...first, detail: `${detail}; ${CA_HINT}` } : response);
 }
@@ -142,9 +164,9 @@ async function send(url: string, { authority }: Server, lookup: LookupRequest): 
   // The server rejects this request, not all of them.
   if (response.status === 400) return { kind: 'refused', why: 'HTTP status 400' };
   if (response.status !== 200) return badStatus(response);
-  return isWebPage(response.bytes)
-    ? { kind: 'silent', why: 'the server returned a web page' }
-    : openPgpFile(response.bytes);
+  return looksLikeOpenPgp(response.bytes)
+    ? openPgpFile(response.bytes)
+    : { kind: 'silent', why: NOT_A_KEY, isIsolated: true };
 }
 
 /** `hkps` is HTTPS on the default port; `hkp` is HTTP on its own port. */
@@ -219,7 +241,7 @@ async function queryLdap(
     user: user ? { dn: user.dn, password: password ?? '' } : undefined,
     timeoutMs,
     bytesMax: RESPONSE_BYTES_MAX,
-    entriesMax: ENTRIES_MAX,
+    entriesMax: ENTRIES_MAX + 1,
   } satisfies Partial<DirectorySearch>;
   const base = await baseOf(directory.base, common, fetch);
   if (typeof base !== 'string') return failed(base);
@@ -231,7 +253,15 @@ async function queryLdap(
     response.entries.flatMap(({ attributes }: DirectoryEntry) =>
       names.flatMap((name) => attributes[name] ?? []),
     );
-  return { kind: 'answered', found: { certificates: values(CERTIFICATES), openPgp: values(['pgpkey']) } };
+  const found = { certificates: values(CERTIFICATES), openPgp: values(['pgpkey']) };
+  const { entries, notAsked: referrals = [] } = response;
+  if (entries.length > ENTRIES_MAX)
+    return { kind: 'answered', found, incomplete: `more than ${ENTRIES_MAX} entries match` };
+  if (entries.length === 0 && referrals.length > 0) {
+    const incomplete = `the directory refers to ${referrals.join(', ')}: narrow the base, or use a server that has all entries`;
+    return { kind: 'answered', found, incomplete };
+  }
+  return { kind: 'answered', found };
 }
 
 /** Whether the source can look up an OpenPGP key by fingerprint. */

@@ -114,6 +114,8 @@ function pathsUnder(root: string) {
     pipelineState: at('spool', 'line.json'),
     /** Today's number of SMS, and the last failure. In a folder that both `protect` and `web` may write to. */
     smsUsage: at('spool', 'hold', 'sms-usage'),
+    /** Which Web Key Directories have served keys or refused connections. Written by `protect`, read by `web`. */
+    wkdHistory: at('spool', 'wkd.json'),
     /** CAs seen in signed mail that await a trust decision. Written by `protect`, read by `web`. */
     seenAuthorities: at('spool', 'authorities.json'),
     /** Signers' certificates that wait for their CA to be trusted. Written by `protect`, read by `web`. */

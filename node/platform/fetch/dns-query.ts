@@ -33,13 +33,22 @@ export function querySystemTxt({ name, timeoutMs }: { name: string; timeoutMs: n
   });
 }
 
+/** The RCODE, except that a truncated response, or a referral from a server that does not recurse, is not a missing record (RFC 2308 §2.2). */
+export function responseCode(packet: Packet): string {
+  const { rcode = 'NOERROR', flag_tc: isTruncated } = packet as { rcode?: string; flag_tc?: boolean };
+  if (isTruncated) return 'TRUNCATED';
+  const authorities = (packet.authorities ?? []).map(({ type }) => type);
+  const isReferral = !packet.answers?.length && authorities.includes('NS') && !authorities.includes('SOA');
+  return rcode === 'NOERROR' && isReferral ? 'REFERRAL' : rcode;
+}
+
 export function queryDns(
   { name, type, timeoutMs }: { name: string; type: number; timeoutMs: number },
   resolver: Resolver,
 ): Promise<DnsResult> {
   return runWithTimeout(timeoutMs, async (signal) => {
     const response = await exchange(name, type, resolver, signal);
-    const rcode = (response as { rcode?: string }).rcode;
+    const rcode = responseCode(response);
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN')
       return { kind: 'failed', detail: `the resolver says ${rcode}`, code: `E${rcode}` }; // As in node:dns.
     const records = (response.answers ?? []).flatMap((one) => {

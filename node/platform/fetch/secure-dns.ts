@@ -9,7 +9,7 @@ import { resolve } from 'node:dns/promises';
 import { AUTHENTIC_DATA, CHECKING_DISABLED, type Packet } from 'dns-packet';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { parseHost } from '#node/platform/config/written-settings.ts';
-import type { Resolver } from './dns-query.ts';
+import { type Resolver, responseCode } from './dns-query.ts';
 import type { SecureAnswer, SecureType } from './port.ts';
 import { resolverPool } from './resolver-pool.ts';
 
@@ -61,11 +61,11 @@ export function secureDns(resolver: Resolver): SecureDns {
     const packet = await query(name, type, AUTHENTIC_DATA).catch((error: Error) => {
       throw new DnsFault(`the resolver does not answer about ${name}: ${error.message}`);
     });
-    const rcode = rcodeOf(packet);
+    const rcode = responseCode(packet);
     if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') {
       // If the query succeeds with checking disabled, the records exist but their signatures are bogus.
       const unchecked = await query(name, type, CHECKING_DISABLED).catch(() => null);
-      const isBogus = unchecked !== null && ['NOERROR', 'NXDOMAIN'].includes(rcodeOf(unchecked));
+      const isBogus = unchecked !== null && ['NOERROR', 'NXDOMAIN'].includes(responseCode(unchecked));
       throw new DnsFault(
         isBogus ? `the DNSSEC signatures of ${name} are not valid` : `DNS fails for ${name}: ${rcode}`,
       );
@@ -73,8 +73,6 @@ export function secureDns(resolver: Resolver): SecureDns {
     return answerIn(packet, name, type);
   };
 }
-
-const rcodeOf = (packet: Packet): string => (packet as { rcode?: string }).rcode ?? 'NOERROR';
 
 const normaliseName = (name: string): string => name.toLowerCase().replace(/\.$/, '');
 

@@ -211,7 +211,7 @@ describe('the tls method', () => {
 
   it('sends the next method’s email to a server that fails DANE only if the operator allows it', async () => {
     await write(['kim@wrong.signed.example'], 'TLS-Required: No\r\n');
-    await traceWith('kim@wrong.signed.example', /: pdf.*kim@wrong\.signed\.example: deferred/s);
+    await traceWith('kim@wrong.signed.example', /: pdf.*deferred: .*does not match the TLSA records/s);
     assert.equal(server.delivered().length, 1);
     await good(run('config', 'set', 'send.tlsFallbackIgnoresPolicy', 'true', '--reason', 'test'));
     await write(['kim@wrong.signed.example']);

@@ -163,6 +163,7 @@ const KINDS: Readonly<Record<AlertCode, Kind>> = {
   'alarms-unknown': local('/'),
   'alarm-channel-failing': local('/system/alarms', 'alerts test {{name}}'),
   'syslog-away': local('/system/alarms'),
+  'wkd-blocked': local('/certificates', 'key-servers'),
   'domain-key-changed': shared('/certificates/discovery', 'discovery'),
   'domain-key-unusable': shared('/certificates/discovery', 'discovery publish {{name}} --reason TEXT'),
   'domain-key-dns-outdated': shared('/certificates/discovery', 'discovery records {{name}}'),

@@ -158,7 +158,7 @@ export function createRequestHandler(
     foundKeys: async (found) => {
       if (found.certificates.length + found.openPgp.length > 0) await ports.keepFound(found);
       // While the clock is in doubt, a key may have been discarded as expired or not yet valid.
-      if (found.mail && !ports.clock?.doubt()) ports.search.used(found.source, found.address);
+      if (found.mail && !ports.clock?.doubt()) ports.search.used(found.source, found.address, found.problem);
       return { possible: await availableMethods(ports, found.address) };
     },
     phoneNumber: async (params) => (await ports.phoneNumber?.(params)) ?? null,

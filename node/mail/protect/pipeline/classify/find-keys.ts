@@ -52,12 +52,18 @@ export async function findKeys(
         continue;
       }
       const { certificates, openPgp } = response.found;
-      const keys = await readOpenPgp(openPgp, address, atMs, callMain);
-      const found = { address, source, mail, certificates: certificatesIn(certificates), openPgp: keys };
+      const { keys, isDamaged } = await readOpenPgp(openPgp, address, atMs, callMain);
+      const readable = certificatesIn(certificates);
+      const isUnreadable =
+        (methods.includes('openpgp') && isDamaged) ||
+        (methods.includes('smime') && certificates.length > 0 && readable.length === 0);
+      const problem =
+        response.incomplete ?? (isUnreadable ? 'the key in the response is unreadable' : undefined);
+      const found = { address, source, mail, certificates: readable, openPgp: keys, problem };
       const { possible } = await callMain('foundKeys', found);
       if (possible.some((method) => methods.includes(method))) return true;
       if (isClockInDoubt && certificates.length + openPgp.length > 0) errors.push(CLOCK_IN_DOUBT);
-      if (response.incomplete) errors.push(`${source}: ${response.incomplete}`);
+      if (problem) errors.push(`${source}: ${problem}`);
     }
     if (errors.length > 0)
       failed.set(address, { failure: 'key-lookup-failed', methods, why: errors.join('; ') });
@@ -98,11 +104,13 @@ async function readOpenPgp(
   address: string,
   atMs: number,
   callMain: CallMain,
-): Promise<DescribedKey[]> {
+): Promise<{ keys: DescribedKey[]; isDamaged: boolean }> {
+  let isDamaged = false;
   const found: DescribedKey[] = [];
   const known = files.length === 0 ? [] : (await callMain('openPgpSigners', { addresses: [address] })).keys;
   for (const file of files.slice(0, KEYS_MAX)) {
     const { keys } = await importPublicKeys(file, { atMs, selfSignaturesOnly: true });
+    isDamaged ||= keys.length === 0 && standaloneRevocations(file).length === 0;
     for (const { fingerprint, publicKey } of keys.slice(0, KEYS_MAX)) {
       const storedKey = known.find((item) => item.fingerprint === fingerprint);
       // A server's copy may be stale or incomplete, so it is merged with ours. A new key is accepted for this address
@@ -114,7 +122,7 @@ async function readOpenPgp(
       if (key && (storedKey || isUsable(key))) found.push(foundKeyOf(key));
     }
   }
-  return found;
+  return { keys: found, isDamaged };
 }
 
 const isUsable = ({ status, usages, addresses }: OpenPgpKeyDescription): boolean =>

@@ -79,6 +79,8 @@ export interface FoundKeys {
   readonly certificates: readonly Uint8Array[];
   /** New encryption keys for the address, and known keys with their owner's updates. */
   readonly openPgp: readonly DescribedKey[];
+  /** Why the response may have had more keys. */
+  readonly problem?: string | undefined;
   /** The message that triggered the lookup; null for a periodic refresh. */
   readonly mail: MailName | null;
 }

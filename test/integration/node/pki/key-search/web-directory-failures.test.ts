@@ -53,7 +53,7 @@ async function resultAt(site: Site): Promise<string> {
   server.setSecureContext(site.tls ?? { key: pem, cert: pem });
   const { host = '127.0.0.1', port = (server.address() as AddressInfo).port, subdomain = noName } = site;
   const exchange = async (wanted: ExchangeRequest): Promise<ExchangeResult> => {
-    if (wanted.url.startsWith('https://openpgpkey.')) return subdomain;
+    if (wanted.url.startsWith('https://openpgpkey')) return subdomain;
     const url = wanted.url.replace('example.org', `${host}:${port}`);
     return guardedExchange({ ...wanted, url, trust: pem, ...site.request }, allowedRanges(['127.0.0.0/8']));
   };
@@ -77,10 +77,12 @@ const except =
     (incoming.url === path ? there : elsewhere)(incoming, response);
 const servfail: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo EAI_AGAIN', code: 'EAI_AGAIN' };
 
+const KEY = '-----BEGIN PGP PUBLIC KEY BLOCK-----';
+
 const SITES: Record<string, Record<string, Site>> = {
   key: {
-    'behind a redirect': { respond: except('/key', status(200, 'key'), redirect('/key')) },
-    'at the domain while DNS fails for the subdomain': { respond: status(200, 'key'), subdomain: servfail },
+    'behind a redirect': { respond: except('/key', status(200, KEY), redirect('/key')) },
+    'at the domain while DNS fails for the subdomain': { respond: status(200, KEY), subdomain: servfail },
   },
   'no key': {
     'status 404': {},

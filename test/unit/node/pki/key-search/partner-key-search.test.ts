@@ -1,9 +1,13 @@
 /** What is cached about key servers: negative results, outages, late responses and the results that a message has already used. */
 
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, describe, it } from 'node:test';
 import { keySearchSchema } from '#domain/pki/partners/key-search.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
+import { keySearchAlerts } from '#node/admin/features/pki/key-search/key-search-alerts.ts';
 import { findKeys } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { partnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
@@ -12,12 +16,17 @@ import type { ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 const HOUR = 3_600_000;
 const bob = 'bob@partner.example';
 const nothing = { kind: 'ok', status: 404, headers: {}, bytes: Buffer.alloc(0) } as const;
-const has = (text: string): ExchangeResult => ({
+const body = (text: string): ExchangeResult => ({
   kind: 'ok',
   status: 200,
   headers: {},
   bytes: Buffer.from(text),
 });
+
+const has = (key: string): ExchangeResult => body(`-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n${key}`);
+const REFUSED = { kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' } as const;
+const folder = mkdtempSync(join(tmpdir(), 'sealgate-key-search-'));
+after(() => rmSync(folder, { recursive: true }));
 
 /** One server that responds with `answer`, and a frozen clock. */
 function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks') {
@@ -40,7 +49,9 @@ function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks') {
     name.includes('_smimecert')
       ? { kind: 'ok', validated: true, records: [Uint8Array.of(3, 0, 0, 1)] }
       : { kind: 'failed', detail: 'SERVFAIL' };
-  const found = partnerKeySearch({
+  const ports = {
+    layout: { wkdHistory: join(mkdtempSync(join(folder, 'gateway-')), 'wkd.json') },
+    log: { warn: () => assert.fail('the history was not saved') },
     models: {
       keySearch: { search },
       reach: { namesOf: (address: string) => [address, address.replace(/\+[^@]*/, '')] },
@@ -48,8 +59,9 @@ function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks') {
     fetch: { exchange, askDns } as unknown as FetchPort,
     keys: { openToken: async () => new Uint8Array() },
     nowMs: () => stage.nowMs,
-  });
-  return { stage, found };
+  };
+  const alerts = async () => (await keySearchAlerts(ports as never)(stage.nowMs)).length;
+  return { stage, found: partnerKeySearch(ports), restart: () => partnerKeySearch(ports), alerts };
 }
 const methods = ['openpgp'] as const;
 
@@ -178,16 +190,72 @@ it('a slow key server may finish its response, and gets no further requests mean
   assert.equal(stage.asked, 1);
 });
 
-it('a closed port is an outage at a Web Key Directory that has served a key recently', async () => {
-  const { stage, found } = searched('wkd');
-  const kindOf = async (address: string) => (await found.ask('Server', address, 1000)).kind;
-  stage.answer = async () => has('key');
-  await kindOf(bob);
-  stage.answer = async () => ({ kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' });
-  assert.equal(await kindOf('ben@partner.example'), 'silent');
-  assert.equal(await kindOf('ann@other.example'), 'answered');
-  stage.nowMs += 72 * HOUR;
-  assert.equal(await kindOf('ben@partner.example'), 'answered');
+it('an unexpected result is an outage at a Web Key Directory that has served a key, also after a restart', async () => {
+  for (const result of [
+    REFUSED,
+    body('<html>'),
+    body('{"error":1}'),
+    body(''),
+    { ...nothing, status: 401 },
+  ]) {
+    const { stage, restart } = searched('wkd');
+    const lookUp = async (address: string) => (await restart().ask('Server', address, 1000)).kind;
+    stage.answer = async () => has('key');
+    await lookUp(bob);
+    stage.answer = async () => result;
+    assert.equal(await lookUp('ben@partner.example'), 'silent');
+    assert.equal(await lookUp('ann@other.example'), 'answered');
+    stage.nowMs += 30 * 24 * HOUR;
+    assert.equal(await lookUp('ben@partner.example'), 'answered');
+  }
+});
+
+it('a closed port is a failure while web servers that used to respond refuse too', async () => {
+  const { stage, restart, alerts } = searched('wkd');
+  const lookUp = async (name: string) => (await restart().ask('Server', `jo@${name}.example`, 1000)).kind;
+  for (const name of ['first', 'second']) await lookUp(name);
+  stage.answer = async () => REFUSED;
+  assert.deepEqual([await lookUp('third'), await alerts()], ['silent', 1]);
+  stage.answer = async () => (stage.url.includes('no-web') ? REFUSED : nothing);
+  for (let n = 0; n < 12; n++)
+    assert.deepEqual([await lookUp(`no-web${n}`), await alerts()], ['answered', 0]);
+});
+
+it('a gateway that has never reached a web server raises an alert, and then fails its lookups', async () => {
+  const { stage, found, alerts } = searched('wkd');
+  stage.answer = async () => REFUSED;
+  for (let n = 1; n <= 11; n++) {
+    const { kind } = await found.ask('Server', `jo@partner${n}.example`, 1000);
+    assert.deepEqual([kind, await alerts()], [n < 10 ? 'answered' : 'silent', n < 3 ? 0 : 1]);
+  }
+});
+
+it('an error text or a damaged key is a failed lookup at every attempt', async () => {
+  for (const response of [body('database error'), body(''), has('cut off')]) {
+    const { stage, found } = searched();
+    stage.answer = async () => response;
+    const handlers: Record<string, (params: { problem?: string }) => unknown> = {
+      keySources: () => ({ sources: found.sourcesFor(bob, methods), waitMs: 60_000 }),
+      askKeySource: () => found.ask('Server', bob, 60_000),
+      openPgpSigners: () => ({ keys: [] }),
+      foundKeys({ problem }) {
+        found.used('Server', bob, problem);
+        return { possible: [] };
+      },
+    };
+    const callMain = (async (name: string, params: object) => handlers[name]!(params)) as CallMain;
+    for (const pauseMs of [0, 60_000, 0]) {
+      const { failed } = await findKeys(
+        new Map([[bob, methods]]),
+        { spoolId: 'id', messageId: null },
+        0,
+        callMain,
+      );
+      assert.match(failed.get(bob)?.why ?? '', /not a key|unreadable/);
+      stage.nowMs += pauseMs;
+      await found.hasNewKeys(bob, methods);
+    }
+  }
 });
 
 it('a failed OPENPGPKEY query is a failed lookup although SMIMEA has a record', async () => {
@@ -229,7 +297,7 @@ describe('a key in use', () => {
 
   it('is requested less and less often from a server that never has an answer', async () => {
     for (const [kind, end] of [
-      ['wkd', has('<html>Welcome')],
+      ['wkd', body('<html>Welcome')],
       ['vks', { ...nothing, status: 400 }],
       ['vks', { ...nothing, status: 500 }],
     ] as const) {
@@ -239,7 +307,7 @@ describe('a key in use', () => {
         await found.refresh(fingerprint, [bob]);
         stage.nowMs += 5000;
       }
-      assert.equal(stage.asked, 6);
+      assert.equal(stage.asked, kind === 'wkd' ? 12 : 6); // WKD also tests for a DNS wildcard.
     }
   });
 

@@ -9,7 +9,7 @@ import { type KeySource, keySourceSchema } from '#domain/pki/partners/key-search
 import { querySource } from '#node/pki/key-search/sources.ts';
 import type { DirectorySearch, ExchangeResult, FetchPort } from '#node/platform/fetch/port.ts';
 
-const key = Buffer.from('a key');
+const key = Buffer.of(0x99, 0, 1, 4);
 const noName: ExchangeResult = { kind: 'failed', detail: 'getaddrinfo ENOTFOUND', isNoName: true };
 const keys = { openToken: async () => Buffer.from('secret') };
 
@@ -52,6 +52,13 @@ describe('a Web Key Directory', () => {
     assert.deepEqual(answer, { kind: 'answered', found: { certificates: [], openPgp: [key] } });
   });
 
+  it('is down if its own host name refuses the connection, unless that comes from a wildcard', async () => {
+    const refused = { kind: 'failed', detail: 'refused', code: 'ECONNREFUSED' } as const;
+    const own = await ask(wkd, { 'https://openpgpkey.': refused, 'https://': noName }, 'joe@example.org');
+    const wildcard = await ask(wkd, { 'https://': refused }, 'joe@example.org');
+    assert.deepEqual([own.answer.kind, wildcard.answer.kind], ['silent', 'answered']);
+  });
+
   it('that does not exist is not a failure', async () => {
     const { answer } = await ask(wkd, { 'https://': noName }, 'joe@example.org');
     assert.equal(answer.kind, 'answered');
@@ -82,6 +89,21 @@ describe('a key server', () => {
 });
 
 describe('a directory', () => {
+  it('gives an incomplete result with only a referral, or with too many entries', async () => {
+    const directory = source({ kind: 'ldap', server: 'ldap://directory.example', base: 'o=x' });
+    const entry = { dn: 'cn=a', attributes: {} };
+    for (const [entries, notAsked, isIncomplete] of [
+      [[], [], false],
+      [[entry], ['other.example'], false],
+      [[], ['other.example'], true],
+      [Array(11).fill(entry), [], true],
+    ]) {
+      const fetch = { searchDirectory: async () => ({ kind: 'ok', entries, notAsked }) } as never;
+      const result = await querySource(directory, keys, { fetch, address: 'a@example.org', timeoutMs: 1000 });
+      assert.equal('incomplete' in result, isIncomplete);
+    }
+  });
+
   it('gets the address as an escaped value, and binds with the plaintext password', async () => {
     const searches: DirectorySearch[] = [];
     const fetch = {

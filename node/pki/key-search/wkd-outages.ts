@@ -1,0 +1,98 @@
+/**
+ * Tells a domain without a Web Key Directory from an outage, which looks the same in a single lookup. It is an outage if
+ * the domain has served keys before, or if other web servers refuse the connection too, as they do behind a firewall.
+ */
+
+import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import type { FetchPort } from '#node/platform/fetch/port.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
+import { type LookupRequest, type LookupResult, splitAddress } from './lookup-result.ts';
+import { queryWkd } from './sources.ts';
+import { type HistoryLayout, readWkdHistory, type WkdHistory, writeWkdHistory } from './wkd-history.ts';
+
+const MEMORY_MS = 30 * DAY_MS; // After that the directory may have been discontinued.
+/** Ten domains in a row without a web server are far less likely than a firewall. */
+const ENTRIES_MAX = { served: 5000, responded: 3, refused: 10 };
+const CONTROLS_MIN = 2; // A single host may just be down.
+const CONTROL_REQUEST = {
+  method: 'HEAD',
+  headers: {},
+  redirects: 'none',
+  timeoutMs: 2000,
+  bytesMax: 1024,
+} as const;
+
+export interface OutagePorts {
+  readonly fetch: FetchPort;
+  readonly layout: HistoryLayout;
+  readonly nowMs: () => number;
+  readonly log: Pick<Log, 'warn'>;
+}
+
+type WkdLookup = (lookup: LookupRequest) => Promise<LookupResult>;
+
+export function wkdWithOutageDetection({ fetch, layout, nowMs, log }: OutagePorts): WkdLookup {
+  const history = readWkdHistory(layout);
+  let firewallCheck: Promise<boolean> | null = null;
+
+  const recent = (list: keyof WkdHistory, ageMs = MEMORY_MS): string[] =>
+    history[list].filter(([, atMs]) => nowMs() - atMs < ageMs).map(([name]) => name);
+
+  function save(): void {
+    try {
+      writeWkdHistory(layout, history);
+    } catch (error) {
+      log.warn({ error: (error as Error).message }, 'cannot save the history of Web Key Directories');
+    }
+  }
+
+  function record(list: keyof WkdHistory, name: string): void {
+    // Most lookups show nothing new, and are not worth a write.
+    const fresh = recent(list, HOUR_MS);
+    if (fresh.includes(name) || fresh.length === ENTRIES_MAX[list]) return;
+    const entries = history[list].filter(([other, atMs]) => other !== name && nowMs() - atMs < MEMORY_MS);
+    entries.push([name, nowMs()]);
+    history[list] = entries.slice(-ENTRIES_MAX[list]);
+    save();
+  }
+
+  const exchange: FetchPort['exchange'] = async (request) => {
+    const response = await fetch.exchange(request);
+    if (response.kind !== 'ok') return response;
+    if (history.refused.splice(0).length > 0) save();
+    // Hosts that are only probed with HEAD make poor controls.
+    if (request.method === 'GET') record('responded', new URL(request.url).host);
+    return response;
+  };
+
+  /** Connects to the hosts that have responded before, as controls. */
+  async function isFirewalled(): Promise<boolean> {
+    const controls = recent('responded');
+    for (const host of controls) {
+      const response = await exchange({ ...CONTROL_REQUEST, url: `https://${host}/` });
+      if (response.kind === 'ok' || response.code !== 'ECONNREFUSED') return false;
+      record('refused', host);
+    }
+    return controls.length >= CONTROLS_MIN || recent('refused').length === ENTRIES_MAX.refused;
+  }
+
+  return async (lookup) => {
+    const { domain } = splitAddress(lookup.address);
+    const result = await queryWkd({ ...lookup, fetch: { exchange } });
+    if (result.kind === 'answered' && result.found.openPgp.length > 0) record('served', domain);
+    if (result.refusedBy) {
+      record('refused', result.refusedBy);
+      firewallCheck ??= isFirewalled().finally(() => {
+        firewallCheck = null;
+      });
+      if (await firewallCheck)
+        return {
+          kind: 'silent',
+          why: 'every web server refuses the connection; a firewall may block port 443',
+        };
+    }
+    if (result.kind === 'answered' && result.note && recent('served').includes(domain))
+      return { kind: 'silent', why: `${result.note}, although it served keys recently`, isIsolated: true };
+    return result;
+  };
+}
