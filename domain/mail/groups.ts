@@ -11,6 +11,8 @@ import type { PlannedMail, Version } from './stages.ts';
 
 export interface CopyGroup {
   readonly index: number;
+  /** The position of `copy` in the plans of `plannedFor`. */
+  readonly pass: number;
   readonly copy: Copy;
   readonly version: Version;
   /** The addresses that the message is delivered to. */
@@ -35,7 +37,7 @@ export interface RecipientTraits {
   organisation(recipient: string): string;
 }
 
-interface PartialGroup extends Pick<CopyGroup, 'copy' | 'version' | 'beside'> {
+interface PartialGroup extends Pick<CopyGroup, 'pass' | 'copy' | 'version' | 'beside'> {
   readonly recipients: Map<string, EnvelopeRecipient>;
   readonly encryptTo: Set<string>;
   readonly plannedFor: string[];
@@ -78,6 +80,7 @@ export function groupCopies(
         mail.checked?.sealers?.find((domain) => copy.deliverTo.endsWith(`@${domain}`)),
       ]);
       const group: PartialGroup = groups.get(key) ?? {
+        pass,
         copy,
         version,
         recipients: new Map(),
@@ -101,7 +104,7 @@ export function groupCopies(
 }
 
 /** Whose keys protect the copy: the recipient's, unless someone else reads it in their place. */
-const readerOf = ({ protectFor, deputyFor, deliverTo }: Copy, recipient: string): string =>
+export const readerOf = ({ protectFor, deputyFor, deliverTo }: Copy, recipient: string): string =>
   protectFor ?? (deputyFor === undefined ? recipient : deliverTo);
 
 const isExtraCopy = ({ deliverTo }: Copy, { recipient, copies }: RecipientPlan): boolean =>

@@ -117,6 +117,8 @@ export interface HeldRecipient {
   readonly rule?: string;
   /** Set for a PDF that is released automatically once its password is available. */
   readonly pdfWait?: PdfWait;
+  /** The previous gateway's decision no longer applies. An operator may have released the message past a rule. */
+  readonly decideAgain?: { readonly pastRule?: string };
 }
 
 /**

@@ -5,11 +5,12 @@
  */
 
 import { z } from 'zod';
-import { FIELD_NAME } from './message-conditions.ts';
 import { type Reason, reason } from './reasons.ts';
 import { routeName } from './route-name.ts';
 import { EMAIL_EXPECTED } from './schema-problems.ts';
 import { SIGN_IN_METHODS } from './sign-in-methods.ts';
+
+export const FIELD_NAME = /^[!-9;-~]{1,76}$/;
 
 const headerName = z.string().regex(FIELD_NAME, 'expected a header field name');
 /** A line break would inject another header field. */

@@ -12,6 +12,7 @@ import { withContentFindings } from './plan-content.ts';
 import { planWithConversation } from './plan-conversation.ts';
 import { type DelegateView, planDelegates } from './plan-delegates.ts';
 import { failedLookupsOf, planFailedLookup, withKeysAssumed } from './plan-failed-lookup.ts';
+import { planWithFirstDecision } from './plan-first-decision.ts';
 import { planKeys } from './plan-keys.ts';
 import { planScan } from './plan-scan.ts';
 import { planTlsFallback } from './plan-tls-fallback.ts';
@@ -46,8 +47,15 @@ export type RuleSetFor = (recipient: string) => CompiledRuleSet;
 export function decide(ruleSetFor: RuleSetFor, view: DecisionView): RecipientPlan[] {
   const { mail, recipients, past, isPortalCopy } = view;
   const others = new Map([...recipients, ...(view.others ?? [])].map((one) => [one.address, one]));
-  const planOf = (recipient: RecipientFacts, others: ReadonlyMap<string, RecipientFacts>): RecipientPlan => {
-    const ruleSet = ruleSetFor(recipient.address);
+  const planOf = (recipient: RecipientFacts, others: ReadonlyMap<string, RecipientFacts>): RecipientPlan =>
+    planWithFirstDecision(ruleSetFor(recipient.address), recipient, past, (ruleSet) =>
+      applyRules(ruleSet, recipient, others),
+    );
+  const applyRules = (
+    ruleSet: CompiledRuleSet,
+    recipient: RecipientFacts,
+    others: ReadonlyMap<string, RecipientFacts>,
+  ): RecipientPlan => {
     const planFor = (facts: RecipientFacts): RecipientPlan =>
       planWithConversation(ruleSet, mail, facts, past, others);
     const planned = withContentFindings(planFor(recipient), ruleSet, recipient, planFor);

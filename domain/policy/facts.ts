@@ -3,6 +3,7 @@
 import type { Zone } from '#domain/formats/smtp/envelope.ts';
 import type { MailForm } from '#domain/pki/partners/partner.ts';
 import type { ContentFacts } from './content-facts.ts';
+import type { FirstDecision } from './first-decision.ts';
 import type { CheckResults } from './mail-authentication.ts';
 import type { Reason } from './reasons.ts';
 import type { ScanResult } from './scan-result.ts';
@@ -247,7 +248,9 @@ export interface RecipientFacts {
   readonly tlsFailure?: string;
   /** It was then quarantined for lack of another method, and has been released. */
   readonly retriesTls?: true;
-  /** The gateway from which the message was taken over had bound it to verified TLS. */
+  /** Set if the message is being decided again. */
+  readonly firstDecision?: FirstDecision;
+  /** Release 0.3.0, on the gateway from which the message was taken over, had bound it to verified TLS. */
   readonly wasBoundToTls?: true;
   /** The only known keys are discovered domain keys, so a personal key is still worth looking up. */
   readonly hasOnlyDomainKey?: true;

@@ -4,6 +4,7 @@
  */
 import { z } from 'zod';
 import { compilePart, compilePatterns } from '#domain/formats/patterns/pattern.ts';
+import { FIELD_NAME } from './actions.ts';
 import { attachment } from './attachment-condition.ts';
 import { type ConditionDefinition, choice, text, yesNo } from './condition-kind.ts';
 import { content } from './content-condition.ts';
@@ -69,7 +70,6 @@ const label: ConditionDefinition<string | string[]> = {
   begin: 'Confidential',
 };
 
-export const FIELD_NAME = /^[!-9;-~]{1,76}$/;
 const MEGABYTE = 1024 * 1024;
 
 const subjectContains: ConditionDefinition<string> = {

@@ -8,6 +8,7 @@ export const OVERRIDES = {
   spam: '(spam)',
   notScanned: '(not scanned)',
   unreadable: '(unreadable content)',
+  firstDecision: '(first decision)',
 } as const;
 
 type OverrideKind = keyof typeof OVERRIDES;

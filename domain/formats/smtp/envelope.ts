@@ -120,6 +120,14 @@ export interface SpoolHeader {
   readonly tlsFailure?: string;
   /** How often it was then quarantined for lack of another method. Each release tries verified TLS again. */
   readonly tlsRetries?: number;
+  /** Present once the pipeline has run. Each `decision` is a `FirstDecision` (domain/policy/first-decision.ts). */
+  readonly firstDecisions?: readonly { readonly recipients: readonly string[]; readonly decision: object }[];
+  /** It was quarantined without a finished run, so an unrecorded decision may exist. */
+  readonly isInterrupted?: true;
+  /** How often a gateway that took the message over had to decide it again. */
+  readonly redecisions?: number;
+  /** Encrypts the outcomes that go to the holder of its copy, in base64. In the original, it derives from the file key. */
+  readonly outcomeKey?: string;
   /**
    * An administrator bounced the message. Rules are skipped, and the sender gets a report with this text (or a default
    * if empty).

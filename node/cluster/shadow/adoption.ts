@@ -118,8 +118,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
       ports.onAdopting(messages);
       for (const [n, message] of messages.entries()) {
         const { bounced } = actions[n]!;
-        if (message.recipients.length + message.left.length + bounced.length > 0)
-          writePriorProgress(layout, message, bounced);
+        writePriorProgress(layout, message, bounced);
         store.moveOut(owner, epoch, message.spoolId, spooledFileOf(layout, message.spoolId));
       }
       await (await ready).sync();

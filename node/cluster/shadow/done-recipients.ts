@@ -2,7 +2,8 @@
  * `spool/done/<spoolId>.json` tells the pipeline what has already been done for an adopted message.
  *
  * The recipients listed are finished and are dropped before the rules run. The queue entries listed have been sent and
- * are not queued again. Losing the file causes duplicates but never a lost message, so it is not synced.
+ * are not queued again. The file also has the previous gateway's outcomes. If it is lost, the message is processed for all
+ * recipients as if its outcome were unknown. That causes duplicates but no loss, so it is not synced.
  */
 
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -42,7 +43,7 @@ export function writePriorProgress(
   renameSync(`${path}.new`, path);
 }
 
-/** Returns null if nothing was done, as for nearly every message, or if the file is damaged. */
+/** Returns null if the message was not adopted, or if the file is damaged. */
 export function readPriorProgress(layout: Layout, spoolId: string): PriorProgress | null {
   const path = pathOf(layout, spoolId);
   if (!existsSync(path)) return null;

@@ -12,6 +12,7 @@ import { claimedResponseSchema, IDS_MAX, type Progress } from './shadow-protocol
 import { QUERY_TIMEOUT_MS, RETRY_MS } from './timing.ts';
 
 const PENDING_MAX = 100_000; // Limit per unresponsive holder. Any more are left to the comparison.
+const BATCH_CHARS_MAX = 512 * 1024; // Outcomes and notices make progress large, and a slow link must not time out.
 
 export interface HolderNotifierPorts {
   readonly client: Pick<PeerClient, 'request'>;
@@ -98,7 +99,13 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
   }
 
   async function sendProgress(node: string, { progress }: PendingUpdates): Promise<boolean> {
-    const batch = [...progress.values()].slice(0, IDS_MAX);
+    const batch: Progress[] = [];
+    let chars = 0;
+    for (const next of progress.values()) {
+      for (const entry of next.left) chars += entry.length;
+      if (batch.length === IDS_MAX || (batch.length > 0 && chars > BATCH_CHARS_MAX)) break;
+      batch.push(next);
+    }
     if (!(await post(node, 'progress', { progress: batch }))) return false;
     for (const one of batch) if (progress.get(one.spoolId) === one) progress.delete(one.spoolId);
     return true;
@@ -115,7 +122,7 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
         body: Buffer.from(JSON.stringify({ epoch, ...body })),
         timeoutMs: QUERY_TIMEOUT_MS,
       });
-      if (response.status !== 409) return response.status === 204;
+      if (response.status !== 409) return response.status === 204 || response.status === 413;
       const state = claimedResponseSchema.safeParse(JSON.parse(response.body.toString('utf8')));
       if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);
       return true;

@@ -34,8 +34,8 @@ export type ProgressNotification =
       readonly recipients: readonly DecidedRecipient[];
       readonly queued: readonly string[];
       readonly held: boolean;
-      /** The recipients whose copies are bound to verified TLS. */
-      readonly bound?: readonly string[];
+      /** The encrypted outcome and notices, for the holder (progress.ts). */
+      readonly markers?: readonly string[];
     }
   /** From `send`: a next hop has accepted the message for these recipients. */
   | {

@@ -13,6 +13,7 @@ import {
   mergedProgress,
   onHoldMarker,
   PER_RECIPIENT,
+  progressCount,
   type QuarantinedPart,
   quarantinedMarker,
   waitingMarkers,
@@ -46,6 +47,8 @@ export interface MessageEntry {
   known: Progress | null;
   /** The number of progress items sent to the holder. A count suffices because progress only grows. */
   sentCount: number;
+  /** The same for the progress on this gateway's disk (saved-progress.ts). */
+  savedCount: number;
 }
 
 export class MessageRegistry {
@@ -102,6 +105,7 @@ export class MessageRegistry {
       held: false,
       known: null,
       sentCount: 0,
+      savedCount: 0,
     });
   }
 
@@ -123,7 +127,7 @@ export class MessageRegistry {
     const message = this.#messages.get(progress.spoolId);
     if (!message) return;
     const known = mergedProgress(message.known, progress);
-    if (textOf(known) !== textOf(message.known)) message.sentCount = 0;
+    if (message.known === null || !isSameProgress(known, message.known)) message.sentCount = 0;
     message.known = known;
   }
 
@@ -161,7 +165,8 @@ export class MessageRegistry {
         message.recipients = mergedRecipients(message.recipients, notification.recipients);
         for (const queueId of notification.queued) message.queued.add(queueId);
         message.held ||= notification.held;
-        if (notification.bound) this.boundToTls(spoolId, notification.bound);
+        if (notification.markers?.length)
+          this.learn({ spoolId, recipients: [], left: [...notification.markers] });
         break;
       case 'reported':
         message.queued.add(notification.queueId);
@@ -181,6 +186,11 @@ export class MessageRegistry {
 
   /** The progress to send to the holder; null if the holder is up to date. */
   progressOf(id: string): Progress | null {
+    const progress = this.currentProgress(id);
+    return progress && progressCount(progress) > this.#messages.get(id)!.sentCount ? progress : null;
+  }
+
+  currentProgress(id: string): Progress | null {
     const message = this.#messages.get(id);
     if (!message) return null;
     const pending = [...message.reported.difference(message.left)];
@@ -191,24 +201,30 @@ export class MessageRegistry {
     const left = [...message.left].filter((queueId) => !failed.has(queueId));
     if (recipients.length > 0 || message.known?.recipients.length) left.push(PER_RECIPIENT);
     const progress = mergedProgress(message.known, { spoolId: id, recipients, left });
-    return progress.recipients.length + progress.left.length <= message.sentCount ? null : progress;
+    // Frees the notices that have been sent.
+    const current = new Set(progress.left);
+    message.known &&= { ...message.known, left: message.known.left.filter((entry) => current.has(entry)) };
+    return progress;
   }
 
-  progressSent({ spoolId, recipients, left }: Progress): void {
-    const message = this.#messages.get(spoolId);
-    if (message) message.sentCount = Math.max(message.sentCount, recipients.length + left.length);
+  progressSent(progress: Progress): void {
+    const message = this.#messages.get(progress.spoolId);
+    if (message) message.sentCount = Math.max(message.sentCount, progressCount(progress));
   }
 }
 
-const textOf = (progress: Progress | null): string =>
-  JSON.stringify(progress && [progress.recipients.toSorted(), progress.left.toSorted()]);
+const hasSameItems = (a: readonly string[], b: readonly string[]): boolean =>
+  new Set(a).symmetricDifference(new Set(b)).size === 0;
+
+const isSameProgress = (a: Progress, b: Progress): boolean =>
+  hasSameItems(a.recipients, b.recipients) && hasSameItems(a.left, b.left);
 
 function mergedRecipients(
   before: MessageEntry['recipients'],
   latest: readonly DecidedRecipient[],
 ): readonly DecidedRecipient[] {
-  if (before === null) return latest;
-  const merged = new Map(before.map((one) => [one.recipient, one]));
+  if (before === null && latest.length < 2) return latest;
+  const merged = new Map(before?.map((one) => [one.recipient, one]));
   for (const one of latest) {
     // After failed TLS, the copies for other addresses are not decided again, and may still be queued.
     const others = merged.get(one.recipient)?.copies.filter(({ deliverTo }) => deliverTo !== one.recipient);

@@ -9,6 +9,7 @@ import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import { arrivingFile } from './local-messages.ts';
 import type { CopyReply, ProgressCalls, ShadowCalls, VerdictsReply } from './local-wire.ts';
 import type { OwnerSide } from './owner-side.ts';
+import { OUTCOME_DELAY_MS } from './timing.ts';
 
 const READ_BYTES = 64 * 1024; // A small read-ahead keeps memory use low with eight large messages at once.
 
@@ -28,6 +29,17 @@ export interface ProgressServerPorts
 export async function serveProgress(ports: ProgressServerPorts): Promise<RunningProcess> {
   const { layout, registry, copies, ownSpool, reconcile, log } = ports;
   const changed = new Set<string>();
+  let decided: string[] = [];
+  let outcomeTimer: NodeJS.Timeout | undefined;
+
+  /** Most messages are delivered before then, and their holder never needs the outcome. */
+  function sendOutcomeSoon(spoolId: string): void {
+    if (decided.push(spoolId) > 1) return;
+    outcomeTimer = setTimeout(() => {
+      for (const id of decided) reconcile.sendProgress(id);
+      decided = [];
+    }, OUTCOME_DELAY_MS);
+  }
 
   async function copy({ spoolId, sizeBytes, bytes }: ShadowCalls['copy']): Promise<CopyReply> {
     if (!isSpoolId(spoolId)) return { outcome: 'none' };
@@ -54,7 +66,8 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
       if (result === 'done') {
         changed.delete(one.spoolId);
         reconcile.done(one.spoolId);
-      } else if (result === 'progress') changed.add(one.spoolId);
+      } else if (result === 'progress' && one.type === 'decided' && !one.held) sendOutcomeSoon(one.spoolId);
+      else if (result === 'progress') changed.add(one.spoolId);
       if (one.type === 'gone' && registry.get(one.spoolId)?.held) reconcile.compareSoon();
     }
     // Send progress once per batch, since most messages finish before the holder needs it.
@@ -88,6 +101,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
   return {
     async stop() {
       for (const server of servers) await server.close();
+      clearTimeout(outcomeTimer);
     },
   };
 }

@@ -6,23 +6,55 @@
  */
 import type { Progress } from './shadow-protocol.ts';
 
+/** Followed by the encrypted outcome of one run of the pipeline. They are kept in the order of the runs. */
+const OUTCOME = 'outcome ';
+/** Followed by the queue ids of a run's notices, separated by commas, a space, and the encrypted notices. */
+const NOTICES = 'notices ';
 /** Followed by an address that is still pending. */
 const WAITING = 'waiting ';
 /** Followed by an address for which an operator has bounced the message. */
 const BOUNCED = 'bounced ';
 /** Followed by the addresses whose queue entries are on hold, one per line. */
 const ON_HOLD = 'on-hold ';
-/** Followed by the parts that rules have quarantined, as JSON. */
+/** For release 0.3.0, which has no outcomes. Followed by the parts that rules have quarantined, as JSON. */
 const QUARANTINED = 'quarantined ';
 /** Followed by an address, a line break, and the rule that an operator has let the message skip for it. */
 const RELEASED = 'released ';
-/** Followed by an address whose copy was bound to verified TLS, so that no later decision sends it unencrypted. */
+/** For release 0.3.0. Followed by an address to which no later decision may send the message unencrypted. */
 const BOUND = 'bound ';
 /** Earlier releases report all recipients of a queue entry as done with its first one. Their reports lack this marker. */
 export const PER_RECIPIENT = 'per recipient';
 
+const STATE_MARKERS = [WAITING, ON_HOLD, QUARANTINED];
+
 const valuesOf = (left: Iterable<string>, marker: string): string[] =>
   [...left].flatMap((entry) => (entry.startsWith(marker) ? [entry.slice(marker.length)] : []));
+
+export const outcomeMarker = (sealed: string): string => `${OUTCOME}${sealed}`;
+
+export const outcomesIn = (left: Iterable<string>): string[] => valuesOf(left, OUTCOME);
+
+export const noticesMarker = (queueIds: readonly string[], sealed: string): string =>
+  `${NOTICES}${queueIds.join(',')} ${sealed}`;
+
+export const noticesIn = (left: Iterable<string>): string[] =>
+  valuesOf(left, NOTICES).map((value) => value.slice(value.indexOf(' ') + 1));
+
+function areNoticesSent(entry: string, left: ReadonlySet<string>): boolean {
+  if (!entry.startsWith(NOTICES)) return false;
+  const queueIds = entry.slice(NOTICES.length, entry.indexOf(' ', NOTICES.length)).split(',');
+  return queueIds.every((queueId) => left.has(queueId));
+}
+
+/** Grows with the progress. Notices are not counted, because they are removed once they have been sent. */
+export const progressCount = ({ recipients, left }: Progress): number =>
+  recipients.length + left.filter((entry) => !entry.startsWith(NOTICES)).length;
+
+/** Without the markers that describe the present state of the queue and the quarantine. */
+export const lastingProgress = (progress: Progress): Progress => ({
+  ...progress,
+  left: progress.left.filter((entry) => !STATE_MARKERS.some((marker) => entry.startsWith(marker))),
+});
 
 export const waitingMarkers = (addresses: readonly string[]): string[] =>
   addresses.map((address) => `${WAITING}${address}`);
@@ -73,15 +105,14 @@ export const trustedProgress = (progress: Progress): Progress =>
 export function mergedProgress(before: Progress | null | undefined, next: Progress): Progress {
   if (!before) return next;
   const waiting = new Set(waitingIn(next.left));
-  const replaced = [WAITING, ON_HOLD, QUARANTINED].filter((marker) =>
-    next.left.some((entry) => entry.startsWith(marker)),
-  );
+  const replaced = STATE_MARKERS.filter((marker) => next.left.some((entry) => entry.startsWith(marker)));
   const retained = before.left.filter((entry) => !replaced.some((marker) => entry.startsWith(marker)));
+  const left = new Set([...retained, ...next.left]);
   return {
     spoolId: next.spoolId,
     recipients: [
       ...new Set([...before.recipients.filter((address) => !waiting.has(address)), ...next.recipients]),
     ],
-    left: [...new Set([...retained, ...next.left])],
+    left: [...left].filter((entry) => !areNoticesSent(entry, left)),
   };
 }

@@ -21,6 +21,7 @@ import type { RetainedOriginals } from './kept-originals.ts';
 import { arrivingFile, localMessages, originalOf } from './local-messages.ts';
 import type { MessageRegistry } from './message-registry.ts';
 import type { OwnSpool } from './own-spool.ts';
+import { readSavedProgress, removeSavedProgress, saveProgress } from './saved-progress.ts';
 import { RECONCILE_AGAIN_MS, RECONCILE_MS, RECONCILE_MS_MIN } from './timing.ts';
 import {
   addressesBoundToTls,
@@ -160,6 +161,8 @@ export class Reconcile {
     for (const id of first.live.difference(registered)) {
       if (registry.get(id) || ownSpool.isDropped(id) || first.arriving.has(id)) continue;
       registry.found(id);
+      const saved = readSavedProgress(layout, id);
+      if (saved) registry.learn(saved);
       const done = readPriorProgress(layout, id);
       if (done) registry.learn({ spoolId: id, recipients: [...done.recipients], left: [...done.left] });
     }
@@ -182,6 +185,18 @@ export class Reconcile {
       if (addresses) registry.waitsFor(id, [...addresses]);
       if (onHold.has(id)) registry.onHoldFor(id, onHold.get(id)!, quarantined.get(id));
       this.sendProgress(id);
+    }
+    this.saveProgress();
+  }
+
+  /** Never throws. */
+  saveProgress(): void {
+    const { registry, layout, log } = this.#ports;
+    try {
+      for (const [id, message] of registry.entries())
+        message.savedCount = saveProgress(layout, registry.currentProgress(id)!, message.savedCount);
+    } catch (error) {
+      log.warn({ error: (error as Error).message }, 'cannot save the progress of waiting messages');
     }
   }
 
@@ -239,9 +254,10 @@ export class Reconcile {
 
   /** Cleans up after a finished message. */
   done(id: string): void {
-    const { registry, notifier, kept } = this.#ports;
-    const holder = registry.get(id)?.holder;
-    if (holder) notifier.discard(holder, id);
+    const { registry, notifier, kept, layout } = this.#ports;
+    const message = registry.get(id);
+    if (message?.holder) notifier.discard(message.holder, id);
+    if (!message || message.held || message.savedCount > 0) removeSavedProgress(layout, id);
     this.#discardAtLostHolder(id, null);
     registry.forget(id);
     kept.end(id, this.#copying);

@@ -173,6 +173,7 @@ export async function startShadow(ports: ShadowPorts): Promise<Shadow> {
       ownSpool.close();
       owner.notifier.stop();
       await servers.stop();
+      reconcile.saveProgress();
       await owner.kept.stop();
       await holder.stop();
     },

@@ -40,3 +40,6 @@ export const STEP_MS_MAX = 1000;
 export const FOREVER_NS = (1n << 63n) - 1n;
 /** Timeout for a query about ids between gateways. */
 export const QUERY_TIMEOUT_MS = 5000;
+
+/** The longest that the outcome of a queued message waits to be sent to its holder. Until then, a takeover reconstructs it. */
+export const OUTCOME_DELAY_MS = 250;

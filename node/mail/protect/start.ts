@@ -96,6 +96,7 @@ import { challengeHandler } from './requests/acme-challenges.ts';
 import { certificateWaits } from './requests/await-certificate.ts';
 import { awaitingOffline } from './requests/await-offline.ts';
 import { pruneConversationsJob } from './requests/conversations.ts';
+import { pastStates } from './requests/past-state.ts';
 import { useSmallPools } from './small-pools.ts';
 import { smsSender } from './sms/sms.ts';
 import { storeNumber } from './sms/store-number.ts';
@@ -177,7 +178,9 @@ export const start: StartProcess = async (context) => {
     tlsFallbackJob(deps),
     ...(settings.send.tlsReports ? [tlsReportsJob({ ...deps, write: systemMailWriter(deps) })] : []),
   ]);
-  const reader = spoolReader(layout, dispatch.take, isPaused, dispatch.has);
+  const take = (job: SpooledJob): void =>
+    dispatch.take({ ...job, isReplicated: pipeline.ending.isReplicated() });
+  const reader = spoolReader(layout, take, isPaused, dispatch.has);
   // Stop every source of work at once, so that nothing new begins while the last messages finish.
   shutdown.add(() => {
     reader.stop();
@@ -246,6 +249,14 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
     validator: certificateValidator(models, validate, nowMs, authorities.untrusted),
     search: withDomainKeyDiscovery(search, { models, feed, ledger, fetch, node, nowMs }),
     directory,
+    pastStates: pastStates({
+      models,
+      layout,
+      ledger: eventLog,
+      validate,
+      directory,
+      directoryFor: (past) => createDirectoryCache({ models: past, fetch, keys, nowMs }),
+    }),
     isWritable,
     certificateWaits: certificateWaits({ models, directory, nowMs, waitMs, isWritable }),
   };
@@ -361,7 +372,7 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
     archiveCalls(() => workerPool({ ...workerOptions, workers: 1, perWorkerMax: 1 })),
   );
   shutdown.add(pool);
-  /** How often recipients have been split off to wait for a lookup. */
+  /** How often recipients have been quarantined for something that may already be there. */
   let splits = 0n;
   const hold = (job: SpooledJob, reason: string): Promise<void> =>
     quarantineMessage(job, reason, { layout, keys, journal, ending: finisher, nowMs });
@@ -369,12 +380,12 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
     {
       pool,
       log,
-      async settle(job, { report, record }) {
-        if (record !== null) records?.write(record);
+      async settle(job, { report, records: decided, markers, hasRestoredHolds }) {
+        for (const record of decided) records?.write(record);
         journal.write({ atMs: nowMs(), event: 'decided', ...report });
         deps.authorities.mail(report.verdict);
-        await finisher.end(job, report);
-        if (report.recipients.some(({ why }) => why === LOOKUP_PENDING)) splits += 1n;
+        await finisher.end(job, report, markers);
+        if (report.recipients.some(({ why }) => why === LOOKUP_PENDING) || hasRestoredHolds) splits += 1n;
       },
       isHere: ({ path }) => existsSync(path),
       onWait: deps.state.mail,

@@ -54,13 +54,22 @@ async function replayLog(
 ): Promise<{ successor: ReadModels; last: Head }> {
   const last = await ledger.head();
   const successor = models.successor();
-  while (successor.position < last.position) {
-    const limit = Math.min(REPLAY_EVENTS, Number(last.position - successor.position));
-    const events = await ledger.read(successor.position + 1n, limit);
-    if (events.length === 0) throw new Error(`event ${successor.position + 1n} cannot be read`);
-    for (const event of events) successor.apply(event);
-  }
+  await replayInto(ledger, successor, last.position);
   return { successor, last };
+}
+
+/** Applies the events up to and including `position`. */
+export async function replayInto(
+  ledger: Pick<LedgerPort, 'read'>,
+  models: ReadModels,
+  position: bigint,
+): Promise<void> {
+  while (models.position < position) {
+    const limit = Math.min(REPLAY_EVENTS, Number(position - models.position));
+    const events = await ledger.read(models.position + 1n, limit);
+    if (events.length === 0) throw new Error(`event ${models.position + 1n} cannot be read`);
+    for (const event of events) models.apply(event);
+  }
 }
 
 /** `at` is the head that the models have reached. Never rejects. */

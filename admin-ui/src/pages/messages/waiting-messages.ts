@@ -25,6 +25,7 @@ export const FINDINGS: ReadonlyMap<string, string> = new Map([
   ['(not scanned)', 'notScanned'],
   ['(spam)', 'spam'],
   ['(unreadable content)', 'unreadable'],
+  ['(first decision)', 'firstDecision'],
 ]);
 
 const PARTS_MAX = 2_000; // The gateways' maximum page size.

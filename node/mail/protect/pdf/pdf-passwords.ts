@@ -129,7 +129,9 @@ async function applyCommands(
   { commands, spoolId }: PdfPasswordRequest,
 ): Promise<PasswordProblem | null> {
   const { policy } = ports.models.pdf;
-  if (commands.reset && ports.models.pdf.pair(pair.sender, pair.recipient).version > 0) {
+  const { version, passwords } = ports.models.pdf.pair(pair.sender, pair.recipient);
+  const isRepeated = passwords.some((password) => password.spoolId === spoolId);
+  if (commands.reset && version > 0 && !isRepeated) {
     const meta = metaOf(ports, 'reset by the sender', pair, spoolId);
     const command = { type: 'VoidPdfPassword', by: 'sender', at: meta.atMs } as const;
     await execute(ports.ledger, pdfPairDecider, pdfPairStream(pair.sender, pair.recipient), command, meta);
@@ -170,7 +172,10 @@ async function findPassword(
   request: PdfPasswordRequest,
 ): Promise<PasswordLookup> {
   const { models } = ports;
-  const known = currentPassword(models.pdf.pair(pair.sender, pair.recipient), ports.nowMs());
+  const state = models.pdf.pair(pair.sender, pair.recipient);
+  const first = state.passwords.find(({ version }) => version === request.version);
+  if (first) return { password: first };
+  const known = currentPassword(state, ports.nowMs());
   if (!known && registersForPdf(models.pdf.policy)) return invite(ports, pair, request);
   const password = known ?? (await makePassword(ports, pair, request));
   if (models.pdf.policy.delivery !== 'messenger' || password.origin !== 'made' || password.handedOver) {
@@ -189,6 +194,7 @@ async function deliveryOf(
 ): Promise<PdfPolicy['delivery']> {
   const { delivery } = ports.models.pdf.policy;
   if (delivery !== 'sms') return delivery;
+  if (version === request.version) return handedOver ? 'sms' : 'sender';
   if (origin !== 'made' || (spoolId !== request.spoolId && !handedOver)) return 'sender';
   const stream = pdfPairStream(pair.sender, pair.recipient);
   const meta = metaOf(ports, 'sent by SMS', pair, `${stream}#${version}`);

@@ -4,6 +4,7 @@
  *   parse → classify → decrypt → plan → rewrite → protect → enqueue
  *
  * A message to the decrypt address is not delivered: `later/` takes each message in it through these stages instead.
+ * For a message that another gateway has decided, `handover/` supplies the plans.
  *
  * The message trace records decrypt, rewrite and enqueue under their stored names: `open`, `stamp` and `relay`.
  *
@@ -13,9 +14,9 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
-import type { OpenedMail, ReceivedMail } from '#domain/mail/stages.ts';
+import type { OpenedMail, ParsedMail, ReceivedMail } from '#domain/mail/stages.ts';
 import { NO_PROTECTION, type Verdict } from '#domain/mail/verdict.ts';
-import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
+import { type PriorProgress, readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import {
   cachedSigning,
   type MailAuthentication,
@@ -25,9 +26,9 @@ import {
 import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
 import { queueWriter } from '#node/storage/queue/queue-writer.ts';
-import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import type { SealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { classifyWithKeys, withAuthentication } from './classify/classify.ts';
+import { classify } from './classify/gather-facts.ts';
 import { ruleSetCache } from './classify/rule-set-cache.ts';
 import { ciphertextDigests } from './content/ciphertexts.ts';
 import type { OfferedKey } from './contracts/discovered-keys.ts';
@@ -52,11 +53,23 @@ import { type Enqueued, enqueueMail } from './enqueue/enqueue.ts';
 import { bounceMail } from './enqueue/manual-bounce.ts';
 import { passUnchanged } from './enqueue/pass-through.ts';
 import { holdMail } from './enqueue/quarantine.ts';
+import { decisionsAtAcceptance } from './handover/at-acceptance.ts';
+import { describeOutcome, type Outcome, type Run, unfinishedOutcomes } from './handover/outcome.ts';
+import { queueUnsentNotices } from './handover/queue-notices.ts';
+import { readersIn, resumeRun, resumingPorts } from './handover/resume.ts';
+import { openOutcomes, openSpooled, sealNotices, sealOutcome } from './handover/sealed-outcome.ts';
 import { prepareAnswer } from './later/decrypt-request.ts';
 import { parseMail } from './parse/parse.ts';
 import { remainingRecipients } from './plan/adopted-message.ts';
 import { recordText } from './plan/decide.ts';
 import { searchForDrafts } from './plan/draft-content.ts';
+import {
+  decisionsAfter,
+  type FirstDecisions,
+  headerWithDecisions,
+  storedFirstDecisions,
+  withFirstDecisions,
+} from './plan/first-decisions.ts';
 import { planDelivery } from './plan/plan.ts';
 import { withContentFindings } from './plan/search-content.ts';
 import { protectMail } from './protect/protect.ts';
@@ -67,8 +80,21 @@ const NONE_SENT: ReadonlySet<string> = new Set();
 
 export interface PipelineResult {
   readonly report: MailReport;
-  /** The decision record (node/mail/protect/pipeline/plan/decide.ts); null if none is kept. */
-  readonly record: string | null;
+  /** The decision records (plan/decide.ts), if they are kept. */
+  readonly records: readonly string[];
+  /** The outcomes and notices for the holder of the message's copy (handover/sealed-outcome.ts). */
+  readonly markers: readonly string[];
+  /** Parts were quarantined as on the previous gateway, without checking whether they still have to wait. */
+  readonly hasRestoredHolds?: boolean;
+}
+
+interface JobContext {
+  readonly job: SpooledJob;
+  /** Another gateway has had the message before. */
+  readonly isAdopted: boolean;
+  readonly ports: PipelinePorts;
+  readonly requestFacts: RequestFacts<PolicySnapshot>;
+  readonly authentication: MailAuthentication;
 }
 
 export type Pipeline = (job: SpooledJob) => Promise<PipelineResult>;
@@ -94,21 +120,14 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
     const left = priorProgress?.left ?? NONE_SENT;
     const scratches: SealedScratch[] = [];
     const ports: PipelinePorts = { settings, callMain, keys, pdfKeys, makePdf, queue, left, scratches };
-    const file = await openSealedFile<SpoolHeader>(job.path, decryptFileKey);
+    const file = await openSpooled(job.path, decryptFileKey);
     try {
-      const { octets } = file;
-      const { open: header, bounced } = priorProgress
-        ? remainingRecipients(file.header, priorProgress)
-        : { open: file.header, bounced: null };
-      const { zone } = header.session;
-      const bounce = bounced && (await bounceMail({ header: bounced, octets }, { text: '' }, ports));
-      if (bounce && header.envelope.recipients.length === 0)
-        return { report: { ...bounce, zone }, record: null };
-      const mail = { header, octets };
-      const { report, record } = header.sendBack
-        ? { report: await bounceMail(mail, header.sendBack, ports), record: null }
-        : await processMail(mail, job.again ?? false, ports, requestFacts, authentication);
-      return { report: { ...withRecipientsOf(report, bounce), zone }, record };
+      const context = { job, isAdopted: priorProgress !== null, ports, requestFacts, authentication };
+      const mail = { header: file.header, octets: file.octets };
+      const result = priorProgress
+        ? await processAdopted(mail, priorProgress, context)
+        : await processMail(mail, context);
+      return { ...result, report: { ...result.report, zone: mail.header.session.zone } };
     } finally {
       file.close({ frees: true });
       for (const scratch of scratches) scratch.close();
@@ -116,27 +135,69 @@ export function createPipeline(settings: PipelineSettings, callMain: CallMain, m
   };
 }
 
-function withRecipientsOf(report: MailReport, other: MailReport | null): MailReport {
-  if (other === null || other.recipients.length === 0) return report;
-  const reports = [...(report.reports ?? []), ...(other.reports ?? [])];
-  return { ...report, recipients: [...report.recipients, ...other.recipients], reports };
+const withoutDecision = (report: MailReport): PipelineResult => ({ report, records: [], markers: [] });
+
+/** The first result describes the message as a whole. */
+function combine(results: readonly PipelineResult[]): PipelineResult {
+  const recipients = results.flatMap(({ report }) => report.recipients);
+  const reports = results.flatMap(({ report }) => report.reports ?? []);
+  return {
+    report: { ...results[0]!.report, recipients, ...(reports.length > 0 && { reports }) },
+    records: results.flatMap(({ records }) => records),
+    markers: results.flatMap(({ markers }) => markers),
+  };
+}
+
+const withRecipients = (header: SpoolHeader, isKept: (address: string) => boolean): SpoolHeader => ({
+  ...header,
+  envelope: {
+    ...header.envelope,
+    recipients: header.envelope.recipients.filter(({ address }) => isKept(address)),
+  },
+});
+
+const addressesIn = (outcomes: readonly Outcome[]): Set<string> =>
+  new Set(outcomes.flatMap(({ recipients }) => recipients.map(({ plan }) => plan.recipient)));
+
+/** Finishes the runs of the previous gateway. Only the recipients without a known outcome are decided here. */
+async function processAdopted(
+  { header, octets }: ReceivedMail,
+  progress: PriorProgress,
+  context: JobContext,
+): Promise<PipelineResult> {
+  const { ports } = context;
+  const { open, bounced } = remainingRecipients(header, progress);
+  const parsed = parseMail({ header: open, octets });
+  const outcomes = parsed.kind === 'continue' ? openOutcomes(header, ports.left) : [];
+  const pending = new Set(open.envelope.recipients.map(({ address }) => address));
+  // Any part may have to wait, so none is queued until all are ready.
+  const prepared: (() => Promise<PipelineResult>)[] = [];
+  for (const outcome of unfinishedOutcomes(outcomes, pending, ports.left))
+    if (parsed.kind === 'continue')
+      prepared.push(await resumeStages({ ...parsed.mail, header }, outcome, context));
+  const decided = addressesIn(outcomes);
+  const undecided = withRecipients(open, (address) => !decided.has(address));
+  const results: PipelineResult[] = [];
+  if (undecided.envelope.recipients.length > 0)
+    results.push(await processMail({ header: undecided, octets }, context));
+  for (const enqueue of prepared) results.push(await enqueue());
+  const bounce = await bounceMail({ header: bounced, octets }, { text: '' }, ports);
+  const reports = [...(bounce.reports ?? []), ...(await queueUnsentNotices(header, ports))];
+  const result = combine([...results, withoutDecision({ ...bounce, reports })]);
+  return { ...result, hasRestoredHolds: result.report.recipients.some(({ end }) => end === 'hold') };
 }
 
 /** Separates the decrypt address from the other recipients, who get the message as usual. */
-async function processMail(
-  received: ReceivedMail,
-  isRetry: boolean,
-  ports: PipelinePorts,
-  requestFacts: RequestFacts<PolicySnapshot>,
-  authentication: MailAuthentication,
-): Promise<PipelineResult> {
+async function processMail(received: ReceivedMail, context: JobContext): Promise<PipelineResult> {
   const { header } = received;
+  const { job, ports, requestFacts } = context;
+  if (header.sendBack) return withoutDecision(await bounceMail(received, header.sendBack, ports));
   const { decryptAddress } = ports.settings;
   const { requested = [], others = [] } = Object.groupBy(header.envelope.recipients, ({ address }) =>
     decryptAddress && addressKey(address) === addressKey(decryptAddress) ? 'requested' : 'others',
   );
   const parsed = requested.length > 0 ? parseMail(received) : null;
-  if (parsed?.kind !== 'continue') return runStages(received, isRetry, ports, requestFacts, authentication);
+  if (parsed?.kind !== 'continue') return runStages(received, context);
   const headerFor = (recipients: typeof others): SpoolHeader => ({
     ...header,
     envelope: { ...header.envelope, recipients },
@@ -148,28 +209,13 @@ async function processMail(
     ports,
   );
   const rest =
-    others.length > 0
-      ? await runStages(
-          { ...received, header: headerFor(others) },
-          isRetry,
-          ports,
-          requestFacts,
-          authentication,
-        )
-      : null;
-  const answered = await enqueueAnswer(isRetry);
-  return rest
-    ? { ...rest, report: withRecipientsOf(rest.report, answered) }
-    : { report: answered, record: null };
+    others.length > 0 ? [await runStages({ ...received, header: headerFor(others) }, context)] : [];
+  return combine([...rest, withoutDecision(await enqueueAnswer(job.again ?? false))]);
 }
 
-async function runStages(
-  received: ReceivedMail,
-  isRetry: boolean,
-  ports: PipelinePorts,
-  requestFacts: RequestFacts<PolicySnapshot>,
-  authentication: MailAuthentication,
-): Promise<PipelineResult> {
+async function runStages(received: ReceivedMail, context: JobContext): Promise<PipelineResult> {
+  const { job, ports, requestFacts, authentication } = context;
+  const isRetry = job.again ?? false;
   const timer = new StageTimer();
 
   const parsed = parseMail(received);
@@ -181,7 +227,7 @@ async function runStages(
   const { facts, policy } = policyContext;
   const passedThrough =
     received.header.session.cloud && (await passUnchanged(policyContext.mail, facts, ports));
-  if (passedThrough) return { report: passedThrough, record: null };
+  if (passedThrough) return withoutDecision(passedThrough);
   const classified = withAuthentication(policyContext.mail, await authentication.check(received), ports);
   timer.mark('classify');
 
@@ -191,7 +237,12 @@ async function runStages(
   timer.mark('open');
 
   const ruleSetFor = (recipient: string) => policyContext.policyOf(recipient).book;
-  const searched = await withContentFindings(decrypted, ruleSetFor, ports.callMain);
+  const firstDecisions = await findFirstDecisions(parsed.mail, decrypted, context);
+  const searched = await withContentFindings(
+    withFirstDecisions(decrypted, firstDecisions),
+    ruleSetFor,
+    ports.callMain,
+  );
   const { mail: planned, notices, record } = await planDelivery(searched, policyContext, ports);
   // Before anything is queued, so that a crash cannot deliver the message twice. The next attempt does without it.
   const forDrafts = record && !isRetry ? await searchForDrafts(planned, facts, ports.callMain) : undefined;
@@ -203,18 +254,83 @@ async function runStages(
   const outgoing = await protectMail(rewritten, facts, subjectCommands(policy, facts), ports);
   timer.mark('protect');
 
-  const withNotices = { ...outgoing, notices: [...outgoing.notices, ...notices] };
-  const queued = await enqueueMail(withNotices, isRetry, ports);
-  timer.mark('relay');
-
-  return {
-    report: { ...buildReport(decrypted, policyContext, queued, timer), ...(firstUse && { firstUse }) },
+  const run: Run = {
+    rewritten,
+    mail: { ...outgoing, notices: [...outgoing.notices, ...notices] },
+    decisions:
+      job.isReplicated || outgoing.held.length > 0 ? decisionsAfter(outgoing, ruleSetFor) : new Map(),
+    ruleSetRef: (recipient) => ruleSetRefOf(facts, recipient),
     record: record && recordText(record, forDrafts),
   };
+  const result = await enqueueRun(run, policyContext, timer, context);
+  return firstUse ? { ...result, report: { ...result.report, firstUse } } : result;
+}
+
+/** A message from the quarantine carries its first decisions. For any other that may have been decided, they are reconstructed. */
+function findFirstDecisions(
+  parsed: ParsedMail,
+  mail: OpenedMail,
+  { job, isAdopted, ports }: JobContext,
+): FirstDecisions | Promise<FirstDecisions> {
+  const { firstDecisions, isInterrupted, pdfWaited } = mail.header;
+  const isUnrecorded = firstDecisions === undefined && (isAdopted || job.again || isInterrupted || pdfWaited);
+  return isUnrecorded
+    ? decisionsAtAcceptance(parsed, mail, isAdopted, ports)
+    : storedFirstDecisions(mail.header);
+}
+
+/** Takes the plans from `outcome` instead of the stage `plan`. Returns the function that queues the result. */
+async function resumeStages(
+  original: ParsedMail,
+  outcome: Outcome,
+  context: JobContext,
+): Promise<() => Promise<PipelineResult>> {
+  const { requestFacts, authentication } = context;
+  const ports = resumingPorts(context.ports, outcome);
+  const timer = new StageTimer();
+  const addresses = addressesIn([outcome]);
+  const header = withRecipients({ ...original.header, ...outcome.header }, (address) =>
+    addresses.has(address),
+  );
+  const parsed = { ...original, header };
+
+  const policyContext = await classify(
+    parsed,
+    (request) =>
+      requestFacts({ ...request, recipients: [...new Set([...request.recipients, ...readersIn(outcome)])] }),
+    (users) => ports.callMain('people', { addresses: users }),
+  );
+  const classified = withAuthentication(policyContext.mail, await authentication.check(parsed), ports);
+  timer.mark('classify');
+
+  const decrypted = await decryptMail(classified, policyContext, ports, []);
+  timer.mark('open');
+
+  const run = await resumeRun(decrypted, outcome, policyContext, ports);
+  timer.mark('protect');
+  return () => enqueueRun(run, policyContext, timer, { ...context, ports });
+}
+
+async function enqueueRun(
+  run: Run,
+  policyContext: PolicyContext<PolicySnapshot>,
+  timer: StageTimer,
+  { job, ports }: JobContext,
+): Promise<PipelineResult> {
+  const header = headerWithDecisions(run.mail, run.decisions);
+  // Resumed runs can share a recipient, and must not remove each other's holds.
+  const mayHaveStaleHolds = job.again === true && !ports.resumed;
+  const queued = await enqueueMail({ ...run.mail, header }, mayHaveStaleHolds, ports);
+  const markers = job.isReplicated
+    ? [...sealNotices(header, queued.notices), ...sealOutcome(header, describeOutcome(run, queued))]
+    : [];
+  timer.mark('relay');
+  const report = buildReport(run, policyContext, queued, timer);
+  return { report, records: run.record === null ? [] : [run.record], markers };
 }
 
 function buildReport(
-  mail: OpenedMail,
+  { mail, ruleSetRef }: Run,
   { facts, policy }: PolicyContext<PolicySnapshot>,
   queued: Enqueued,
   { stages }: StageTimer,
@@ -233,7 +349,7 @@ function buildReport(
     verdict: worstVerdict(mail),
     ...(ciphertexts.length > 0 && { ciphertexts }),
     ...(mail.checked && { checks: mail.checked.words }),
-    recipients: queued.recipients.map((r) => ({ ...r, ruleBook: ruleSetRefOf(facts, r.recipient) })),
+    recipients: queued.recipients.map((r) => ({ ...r, ruleBook: ruleSetRef(r.recipient) })),
     ...(queued.reports.length > 0 ? { reports: queued.reports } : {}),
     stages,
   };
@@ -249,7 +365,7 @@ async function quarantineUnparsed(
   await holdMail(ports.settings.layout, header, octets, header.envelope.recipients, { reason, waitsFor: [] });
   timer.mark('relay');
   const report = quarantineReport(header.spoolId, header.envelope, octets.sizeBytes, reason);
-  return { report: { ...report, stages: timer.stages }, record: null };
+  return withoutDecision({ ...report, stages: timer.stages });
 }
 
 /** The trace has one verdict per message: the worst of its versions. */

@@ -50,6 +50,7 @@ import type { CertificateWaits } from './await-certificate.ts';
 import { contentDrafts, testsContent } from './content-drafts.ts';
 import { type ConversationPorts, findConversation } from './conversations.ts';
 import { entitledKeys } from './entitled-keys.ts';
+import type { PastStates } from './past-state.ts';
 import { type PolicyScope, policyScopeOf } from './policy-scope.ts';
 import { absenceOf, partnerKeysOf, personAsSeenBy, recipientKeys } from './recipient-facts.ts';
 
@@ -82,6 +83,8 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   readonly readDocuments?: DocumentPort;
   /** If absent, the `tls` method is never possible. */
   readonly lookUpTls?: TlsLookup;
+  /** Absent in a dry run. */
+  readonly pastStates?: PastStates;
   readonly findDeliveries: FindDeliveries;
   readonly challenges: ChallengeHandler;
   /** If absent, no message waits for a certificate. */
@@ -115,6 +118,7 @@ export function createRequestHandler(
       await ports.conversations.add(keys, marks);
       return null;
     },
+    factsAtAcceptance: (params) => factsAtAcceptance(ports, params),
     people: async ({ addresses }) => {
       await ports.directory.ask(addresses);
       return null;
@@ -255,6 +259,16 @@ async function factsOf(ports: HandlerPorts, request: FactsRequest): Promise<Fact
       ...(clockSlackMs > 0 && { clockSlackMs }),
     };
   }
+}
+
+async function factsAtAcceptance(
+  ports: HandlerPorts,
+  { request, users, isAdopted }: Requests['factsAtAcceptance'][0],
+): Promise<FactsResponse | null> {
+  const past = await ports.pastStates?.(request.receivedAtMs, isAdopted);
+  if (!past?.models.policy.published) return null;
+  await past.directory.ask(users);
+  return factsOf({ ...ports, ...past, nowMs: () => request.receivedAtMs }, request);
 }
 
 function policyFacts(

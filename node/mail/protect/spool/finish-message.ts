@@ -12,7 +12,7 @@ import { join } from 'node:path';
 import { removePriorProgress } from '#node/cluster/shadow/done-recipients.ts';
 import { progressClient } from '#node/cluster/shadow/progress-client.ts';
 import { spoolPolicyFrom } from '#node/cluster/shadow/spool-policy.ts';
-import { type MailReport, TLS_LABEL } from '#node/mail/protect/pipeline/contracts/report.ts';
+import type { MailReport } from '#node/mail/protect/pipeline/contracts/report.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -22,7 +22,12 @@ import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 
 export interface MessageFinisher {
   /** Rejects if the message is still in the spool. */
-  end(job: SpooledJob, report: Pick<MailReport, 'recipients' | 'reports'>): Promise<void>;
+  end(
+    job: SpooledJob,
+    report: Pick<MailReport, 'recipients' | 'reports'>,
+    markers?: readonly string[],
+  ): Promise<void>;
+  isReplicated(): boolean;
   close(): Promise<void>;
 }
 
@@ -44,14 +49,12 @@ export function messageFinisher(layout: Layout, recycler: FileRecycler, log: Log
   }
 
   return {
-    async end(job, { recipients, reports }) {
+    isReplicated,
+    async end(job, { recipients, reports }, markers = []) {
       if (!isReplicated()) return recycler.end(job.path);
       await retainOriginal(job);
       removePriorProgress(layout, job.spoolId);
       const copies = recipients.flatMap((recipient) => recipient.copies.map(({ queueId }) => queueId));
-      const bound = recipients.filter((one) =>
-        one.copies.some(({ protection }) => protection.startsWith(TLS_LABEL)),
-      );
       progress.notify({
         type: 'decided',
         spoolId: job.spoolId,
@@ -63,7 +66,7 @@ export function messageFinisher(layout: Layout, recycler: FileRecycler, log: Log
         })),
         queued: [...new Set([...copies, ...(reports ?? [])])],
         held: recipients.some(({ end }) => end === 'hold'),
-        ...(bound.length > 0 && { bound: bound.map(({ recipient }) => recipient) }),
+        markers,
       });
     },
     close: () => progress.close(),

@@ -15,10 +15,11 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { damagedHoldId, heldFileOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
-import { type OpenedFile, openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import { type MailReport, quarantineReport } from '../pipeline/contracts/report.ts';
+import { openSpooled } from '../pipeline/handover/sealed-outcome.ts';
 import type { MessageFinisher } from './finish-message.ts';
 
 interface HoldPorts extends Pick<ProtectContext, 'layout' | 'nowMs'> {
@@ -31,10 +32,13 @@ export async function quarantineMessage(job: SpooledJob, reason: string, ports: 
   const { layout, keys } = ports;
   let file: OpenedFile<SpoolHeader> | null = null;
   try {
-    file = await openSealedFile<SpoolHeader>(job.path, (box) => keys.openSealedKey({ box }));
+    file = await openSpooled(job.path, (box) => keys.openSealedKey({ box }));
     // If even the bounce failed, a later release processes the message normally.
     const { sendBack: _, ...header } = pendingHeader(layout, file.header);
-    await holdMail(layout, header, file.octets, header.envelope.recipients, { reason, waitsFor: [] });
+    await holdMail(layout, { ...header, isInterrupted: true }, file.octets, header.envelope.recipients, {
+      reason,
+      waitsFor: [],
+    });
     await ports.ending.end(job, trace(job, header, file.octets.sizeBytes, reason, ports));
   } catch (error) {
     if (!isDamage(error)) throw error;

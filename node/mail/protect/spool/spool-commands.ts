@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { readPriorProgress } from '#node/cluster/shadow/done-recipients.ts';
+import { noticesIn } from '#node/cluster/shadow/progress.ts';
 import { withSealedFile } from '#node/mail/protect/context/context.ts';
 import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
@@ -60,11 +61,12 @@ export function spoolCommands(ports: SpoolCommandPorts): SpoolCalls {
     return { sender, recipients: recipients.map(({ address }) => address), mayBounce };
   }
 
-  /** The quarantine cannot record that recipients are to be bounced or are done: a release would deliver to them. */
+  /** The quarantine can keep neither unsent notices, nor the fact that recipients are to be bounced or are done. */
   function mayHold(header: SpoolHeader): boolean {
     if (header.sendBack) return false;
     const done = readPriorProgress(layout, header.spoolId);
     if (done === null) return true;
+    if (noticesIn(done.left).length > 0) return false;
     const { open, bounced } = remainingRecipients(header, done);
     return open.envelope.recipients.length > 0 && bounced.envelope.recipients.length === 0;
   }

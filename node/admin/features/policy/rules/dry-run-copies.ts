@@ -82,6 +82,7 @@ async function outerHeader(
   const version: Version = { octets, entity, verdict: NO_PROTECTION, opened: false };
   const group = {
     index: 0,
+    pass: 0,
     copy,
     version,
     recipients: [{ address: copy.deliverTo }],

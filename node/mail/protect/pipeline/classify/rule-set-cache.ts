@@ -7,7 +7,7 @@ import { compileRuleSet } from '#domain/policy/compile.ts';
 import { referencedFields } from '#domain/policy/decision-record.ts';
 import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import type {
-  CallMain,
+  FactsRequest,
   FactsResponse,
   PolicySnapshot,
   RequestFacts,
@@ -16,7 +16,9 @@ import type {
 
 type RuleSetsByPosition = ReadonlyMap<string, PolicySnapshot & Pick<SentRuleSet, 'owner'>>;
 
-export function ruleSetCache(callMain: CallMain): RequestFacts<PolicySnapshot> {
+export function ruleSetCache(
+  callMain: (name: 'facts', request: FactsRequest) => Promise<FactsResponse>,
+): RequestFacts<PolicySnapshot> {
   let latest: RuleSetsByPosition = new Map();
   let latestOwners: Pick<FactsResponse, 'domainOwners' | 'ownersEdition'> = { domainOwners: {} };
   return async (request) => {

@@ -20,6 +20,8 @@ export interface SpooledJob {
   readonly sizeBytes?: number;
   /** An earlier attempt, possibly before a restart, may have left partial results. */
   readonly again?: boolean;
+  /** Another gateway may have to finish the message, and needs its outcome. */
+  readonly isReplicated?: boolean;
 }
 
 /** Renders a message as an encrypted PDF, within the time and memory limits of the worker or the printing browser. */
@@ -65,15 +67,24 @@ export interface PipelinePorts {
   readonly queue: OutgoingQueue;
   /** Queue ids of the copies that a failed gateway has already sent. Almost always empty. */
   readonly left: ReadonlySet<string>;
+  /** Set while finishing another gateway's run, which has already carried out the subject commands and written the notices. */
+  readonly resumed?: { pdfPassword(recipient: string): number | undefined };
   /** Collects scratch storage that is closed when the message is done. */
   readonly scratches?: SealedScratch[];
 }
 
-/** Distinguishes the runs of a message that has come back from the queue after verified TLS failed. Empty for any other. */
-export function tlsRunOf({ tlsFailure, tlsRetries = 0, envelope }: ReceivedMail['header']): string[] {
-  if (tlsFailure === undefined && tlsRetries === 0) return [];
-  const run = `${tlsFailure === undefined ? 'tls' : 'after tls'} ${tlsRetries}`;
-  return [run, ...envelope.recipients.map(({ address }) => address)];
+/** Distinguishes the runs that replace a queued copy, after failed TLS or a takeover. Empty for any other run. */
+export function runName({
+  tlsFailure,
+  tlsRetries = 0,
+  redecisions,
+  envelope,
+}: ReceivedMail['header']): string[] {
+  const names: string[] = [];
+  if (tlsFailure !== undefined) names.push(`after tls ${tlsRetries}`);
+  else if (tlsRetries > 0) names.push(`tls ${tlsRetries}`);
+  if (redecisions) names.push(`decided again ${redecisions}`);
+  return names.length === 0 ? [] : [...names, ...envelope.recipients.map(({ address }) => address)];
 }
 
 /** The Message-ID of a notice about a message. It is stable across retries, so that mail clients suppress duplicates. */
@@ -82,6 +93,6 @@ export function noticeId(
   keys: readonly string[],
   { settings }: Pick<PipelinePorts, 'settings'>,
 ): string {
-  const digest = hash('sha256', [header.spoolId, ...keys, ...tlsRunOf(header)].join('|'));
+  const digest = hash('sha256', [header.spoolId, ...keys, ...runName(header)].join('|'));
   return `<${digest.slice(0, 32)}@${settings.hostname}>`;
 }

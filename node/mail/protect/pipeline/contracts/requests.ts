@@ -263,6 +263,11 @@ export interface Requests {
     { readonly response: string | null },
   ];
   facts: [FactsRequest, FactsResponse];
+  /** The facts as of `request.receivedAtMs`, after a directory lookup of `users`. Null if there were no rules yet. */
+  factsAtAcceptance: [
+    { readonly request: FactsRequest; readonly users: readonly string[]; readonly isAdopted: boolean },
+    FactsResponse | null,
+  ];
   /** Whether the `tls` method is possible. `error` says why the lookup failed. */
   tlsMethod: [{ address: string; isThroughCloud: boolean }, TlsFacts & { readonly error?: string }];
   /** Looks these addresses up in the directories. Resolves on completion or timeout; the next `facts` has the results. */
@@ -423,6 +428,8 @@ export interface PdfPasswordRequest {
   readonly messageId: string;
   readonly subject: string;
   readonly commands: PdfSubjectCommands;
+  /** The password that a previous gateway used for this message. It applies even if it has since been replaced. */
+  readonly version?: number | undefined;
   /** From the message's header: the recipient's display name, the Reply-To addresses, and those in To and Cc. */
   readonly addresses: {
     readonly name?: string | undefined;

@@ -35,6 +35,8 @@ export interface RewrittenMail extends PlannedMail {
   /** The same for recipients whose message goes to a webmail mailbox. */
   readonly mailboxes: ReadonlyMap<string, MailboxAccess>;
   readonly groups: readonly CopyGroup[];
+  /** Includes the groups that a previous gateway has sent. Linked files and online copies are numbered after them. */
+  readonly groupCount: number;
   /** The author's keys, for plans that attach them. */
   readonly keyFiles: KeyFiles;
   /** What became of a mobile number in the subject. */

@@ -4,11 +4,18 @@ import { firstValue } from '#domain/formats/mime/header.ts';
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import { findingsBehind } from '#domain/mail/held-finding.ts';
 import { reportedOriginal } from '#domain/mail/reported-original.ts';
-import type { MailboxCopy, OutgoingNotice, ProtectedMail } from '#domain/mail/stages.ts';
+import type {
+  HeldRecipient,
+  MailboxCopy,
+  OutgoingMail,
+  OutgoingNotice,
+  ProtectedMail,
+} from '#domain/mail/stages.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
 import { describeReasons, type Reason, uniqueReasons } from '#domain/policy/reasons.ts';
 import { onHoldIn } from '#node/cluster/shadow/progress.ts';
 import type { OutgoingCopy } from '#node/mail/dkim/outgoing-copy.ts';
+import type { Delivery } from '#node/partners/webmail/protocol/delivery.ts';
 import { boundToTls, type QueueHeader } from '#node/storage/queue/queue-header.ts';
 import { dropStaleHolds } from '#node/storage/spool/hold-folder.ts';
 import { withBounceOptions } from '../contracts/bounce-policy.ts';
@@ -32,6 +39,9 @@ export interface Enqueued {
   readonly recipients: readonly RecipientReport[];
   /** The queue ids of reports and notices. */
   readonly reports: readonly string[];
+  readonly notices: readonly OutgoingCopy[];
+  /** The queue ids of each copy and of its follow-ups. */
+  readonly entries: ReadonlyMap<OutgoingMail, readonly string[]>;
 }
 
 /** `isRetry`: an earlier attempt may have left holds that no longer apply. */
@@ -46,6 +56,7 @@ export async function enqueueMail(
   const byRecipient = new Map<string, RecipientReport['copies'][number][]>();
   const plans = new Map(mail.plans.map((plan) => [plan.recipient, plan]));
   const boundEntries = new Map<string, readonly EnvelopeRecipient[]>();
+  const entries = new Map<OutgoingMail, readonly string[]>();
   const onHold = onHoldIn(ports.left);
   const webmailTraceOf = await webmailTracer(mail, ports);
   for (const outgoing of mail.outgoing) {
@@ -87,6 +98,8 @@ export async function enqueueMail(
       copies.push(...mailboxCopies(copy, outgoing.mailbox, mail, followUps.get(outgoing.index), ports));
     else if (next?.isSmall && outgoing.follows !== undefined) followUps.set(outgoing.follows, next.copy);
     else copies.push(next?.copy ?? copy);
+    const followedBy = (outgoing.mailbox && copies.at(-1)?.followedBy) ?? [];
+    entries.set(outgoing, [queueId, ...followedBy.map((followUp) => followUp.header.queueId)]);
     const deliveredTo = new Set(addresses);
     for (const planned of outgoing.plannedFor) {
       // `outgoing.copy` belongs to the group's first recipient.
@@ -110,13 +123,13 @@ export async function enqueueMail(
   const isSecret = mail.plans.some(({ asks }) => asks?.hidesSubject);
   const report = await buildBounce({ ...mail, isSecret }, ports);
   const notices = mail.notices.map((notice, i) => noticeCopy(mail, notice, i, ports));
-  if (report) notices.push(report);
+  if (report) notices.push({ ...report, pieces: [...report.pieces] });
   copies.push(...notices);
   // Idempotent steps come first: a queued copy is sent right away, and a retry would send it again.
   const { layout } = ports.settings;
   const holdIds = new Set<string>();
-  for (const { recipients, ...why } of heldByReason(mail)) {
-    const held = withTlsRetry(withNotified(mail), why);
+  for (const { recipients, decideAgain, ...why } of heldByReason(mail)) {
+    const held = withRedecision(withTlsRetry(withNotified(mail), why), decideAgain);
     holdIds.add((await holdMail(layout, held, mail.octets, recipients, why)).holdId);
   }
   if (boundEntries.size > 0) await keepOriginals(layout, withNotified(mail), mail.octets, boundEntries);
@@ -125,7 +138,7 @@ export async function enqueueMail(
     dropStaleHolds(layout, header.spoolId, all, holdIds);
   }
   // For an adopted message, the failed gateway may already have sent some copies.
-  const unsent = unsentCopies(copies, ports.left);
+  const unsent = unsentCopies(copies, ports.resumed ? ports.left : withoutOnlineCopies(ports.left, entries));
   await ports.queue.write(await addLoopMarks(unsent, mail.cloud, ports.keys));
   const resultOf = recipientResults(mail);
   return {
@@ -133,6 +146,8 @@ export async function enqueueMail(
       recipientReport(plan, resultOf(plan.recipient), byRecipient.get(plan.recipient) ?? []),
     ),
     reports: notices.map(({ header: { queueId } }) => queueId),
+    notices,
+    entries,
   };
 }
 
@@ -176,7 +191,7 @@ function authorDomainOf({ from, facts: { author } }: ProtectedMail): OutgoingCop
 const domainOf = (address: string): string => address.slice(address.lastIndexOf('@') + 1).toLowerCase();
 
 /** Records the notices sent now, so that they are not repeated when the message is released. */
-function withNotified({ header, notices }: ProtectedMail): SpoolHeader {
+export function withNotified({ header, notices }: ProtectedMail): SpoolHeader {
   const notified = new Set([...(header.told ?? []), ...notices.flatMap(({ tells }) => tells ?? [])]); // legacy name
   return notified.size === 0 ? header : { ...header, told: [...notified] }; // legacy name
 }
@@ -188,9 +203,20 @@ function withTlsRetry(header: SpoolHeader, { reason }: HoldReason): SpoolHeader 
   return lacksMethod ? { ...rest, tlsRetries: tlsRetries + 1 } : header;
 }
 
+function withRedecision(header: SpoolHeader, decideAgain: HeldRecipient['decideAgain']): SpoolHeader {
+  if (!decideAgain) return header;
+  const { pastRules = [], redecisions = 0 } = header;
+  const { pastRule } = decideAgain;
+  const change =
+    pastRule === undefined ? { redecisions: redecisions + 1 } : { pastRules: [...pastRules, pastRule] };
+  return { ...header, ...change, releasedAtMs: Date.now() };
+}
+
+type HeldPart = HoldReason & Pick<HeldRecipient, 'decideAgain'> & { recipients: EnvelopeRecipient[] };
+
 /** Recipients who wait for the same thing share one file, so that a large message is not stored once for each. */
-function heldByReason(mail: ProtectedMail): (HoldReason & { recipients: EnvelopeRecipient[] })[] {
-  const groups = new Map<string, HoldReason & { recipients: EnvelopeRecipient[] }>();
+function heldByReason(mail: ProtectedMail): HeldPart[] {
+  const groups = new Map<string, HeldPart>();
   const plans = new Map(mail.held.length > 0 ? mail.plans.map((plan) => [plan.recipient, plan]) : []);
   for (const { recipient, ...held } of mail.held) {
     const plan = plans.get(recipient.address);
@@ -261,7 +287,8 @@ function recipientReport(
   const { recipient, rule } = plan;
   const reasons = describeReasons([...plan.reasons, ...notesOn(planned)]);
   if (held) return { recipient, rule, ...reasons, end: 'hold', why: held.reason, copies };
-  if (returned) return { recipient, rule, ...reasons, end: 'back-to-sender', why: returned.failure, copies };
+  const bounce = returned ?? (plan.end.kind === 'back-to-sender' ? plan.end : null);
+  if (bounce) return { recipient, rule, ...reasons, end: 'back-to-sender', why: bounce.failure, copies };
   const end = plan.end.kind === 'deleted' ? 'deleted' : 'delivered';
   return { recipient, rule, ...reasons, end, why: '', copies };
 }
@@ -288,6 +315,15 @@ function smallCopy(copy: OutgoingCopy): { readonly isSmall: boolean; readonly co
     bytes += next.value.length;
   }
   return { isSmall: false, copy: { ...copy, pieces: concatPieces(buffered, pieces) } };
+}
+
+/** Without the first outcome, a PDF may have another password, and so links to another mailbox than before. */
+function withoutOnlineCopies(left: ReadonlySet<string>, entries: Enqueued['entries']): ReadonlySet<string> {
+  if (left.size === 0) return left;
+  const remaining = new Set(left);
+  for (const [{ mailbox }, [queueId = '']] of entries)
+    if (mailbox && (mailbox.delivery as Delivery).record.ofPdf) remaining.delete(queueId);
+  return remaining;
 }
 
 /**

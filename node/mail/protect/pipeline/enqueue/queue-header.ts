@@ -9,7 +9,7 @@ import type { ProtectedMail } from '#domain/mail/stages.ts';
 import type { NoticeTemplate, NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { type QueueHeader, queueIdOf, type ReportTexts } from '#node/storage/queue/queue-header.ts';
-import { type PipelinePorts, tlsRunOf } from '../contracts/ports.ts';
+import { type PipelinePorts, runName } from '../contracts/ports.ts';
 
 /** A binding to TLS, and each run after it, gets ids of its own, because `send` drops a file whose id it has already finished. */
 export const entryIdOf = (
@@ -17,7 +17,7 @@ export const entryIdOf = (
   index: number,
   names: readonly string[],
   tlsLevel?: string,
-): string => queueIdOf(header.spoolId, index, names, [...(tlsLevel ? [tlsLevel] : []), ...tlsRunOf(header)]);
+): string => queueIdOf(header.spoolId, index, names, [...(tlsLevel ? [tlsLevel] : []), ...runName(header)]);
 
 export function queueHeader(
   mail: Pick<ProtectedMail, 'header' | 'senderLanguage' | 'senderNotices' | 'domainOwners'>,

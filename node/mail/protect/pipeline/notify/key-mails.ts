@@ -52,7 +52,7 @@ export async function keyMails(
     const copy = signedCopy(recipient, sign);
     const to = [recipient];
     const recipients = [{ address: recipient }];
-    const group = { index: 0, copy, version, recipients, encryptTo: to, plannedFor: to };
+    const group = { index: 0, pass: 0, copy, version, recipients, encryptTo: to, plannedFor: to };
     const signed = await signers[sign](version, group, []);
     const pieces = [gather('pieces' in signed ? signed.pieces : whole.octets.chunks())];
     messages.push({ key, kind: 'mail', sender: owner, to: recipient, zone: 'outside', pieces });

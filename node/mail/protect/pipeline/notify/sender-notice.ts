@@ -84,8 +84,9 @@ function mayNotify({ header, facts, entity }: MailWithoutNotices): boolean {
 function isAcknowledged(mail: MailWithoutNotices): boolean {
   const { header, plans, outgoing } = mail;
   if (!mayNotify(mail)) return false;
-  const isHeldAfterTls = header.tlsFailure !== undefined && mail.held.length > 0;
-  if (header.told?.includes('acknowledge')) return outgoing.length > 0 || isHeldAfterTls; // legacy name
+  const wasQueued = header.tlsFailure !== undefined || header.redecisions !== undefined;
+  const isNowHeld = wasQueued && mail.held.length > 0;
+  if (header.told?.includes('acknowledge')) return outgoing.length > 0 || isNowHeld; // legacy name
   return plans.some(({ asks }) => asks?.acknowledge);
 }
 
@@ -104,7 +105,7 @@ async function noticeTo(
   const { envelope, pdfWaited, told: notified } = mail.header; // legacy name
   const keySuffix =
     (pdfWaited ?? notified) ? ` ${envelope.recipients.map(({ address }) => address).join(' ')}` : '';
-  const key = `pdf-notice${keySuffix}${mail.outgoing.length === 0 ? ' waiting' : ''}`;
+  const key = `pdf-notice${keySuffix}${mail.outgoing.length === 0 ? ' waiting' : ''}${newPasswordNames(access)}`;
   const writtenAtMs =
     timeOfDateField(firstValue(mail.entity.header, 'date') ?? '') ?? mail.header.session.receivedAtMs;
   const resultOf = recipientResults(mail);
@@ -146,6 +147,16 @@ async function noticeTo(
     original: mail.entity.header,
   });
   return { key, kind: 'notice', sender: null, to: sender, zone: 'inside', pieces };
+}
+
+/** A repeated run may need another new password, whose notice must not be dropped as a duplicate of the first. */
+function newPasswordNames({ passwords, mailboxes }: Access): string {
+  let names = '';
+  for (const { answer } of [...passwords.values(), ...mailboxes.values()]) {
+    if (answer.kind !== 'ready' || !answer.isNew) continue;
+    names += ` ${answer.stream}#${'version' in answer ? answer.version : answer.password}`;
+  }
+  return names;
 }
 
 /** The outcome for a recipient, from their own copy or else the last redirected one. */

@@ -32,7 +32,7 @@ export function remainingRecipients(
   return { open: part(false), bounced: part(true) };
 }
 
-/** Recipients that a rule quarantined on the previous gateway stay quarantined, regardless of the current rules. */
+/** Release 0.3.0 reports no outcome. The recipients that a rule quarantined there stay quarantined, whatever the current rules. */
 export function keepQuarantined(
   plans: readonly RecipientPlan[],
   left: ReadonlySet<string>,

@@ -51,7 +51,7 @@ export function linkFiles(mail: RewrittenMail, group: CopyGroup, ports: Pipeline
 function accountTarget(mail: RewrittenMail, group: CopyGroup) {
   const answer = mail.mailboxes.get(group.encryptTo[0] ?? '')?.answer;
   if (answer?.kind !== 'ready') return null;
-  const index = mail.groups.length + group.index;
+  const index = mail.groupCount + group.index;
   return {
     language: answer.partnerLanguage,
     letter: { ...group, index },

@@ -25,7 +25,7 @@ export function onlinePlaceOf(mail: RewrittenMail, group: CopyGroup) {
   const { answer, mailbox } = access;
   if (!answer.online || !mailbox) return null;
   const { online } = answer;
-  const index = 2 * mail.groups.length + group.index; // Numbered after the copies and their linked files (link-files.ts).
+  const index = 2 * mail.groupCount + group.index; // Numbered after the copies and their linked files (link-files.ts).
   const name = itemOfMail(mail.header.spoolId, index);
   const token = online.linkKey && linkToken(online.linkKey, mailbox.name, name);
   const path = token ? `${PDF_LINK_PATH}/${token}` : `pdf/${mailbox.name}/${name}`;
@@ -103,7 +103,7 @@ async function accountCopy(
   ports: PipelinePorts,
 ): Promise<{ readonly copy: OnlineCopy; readonly token: string | undefined } | null> {
   if (!account || !online.accountSignIn) return null;
-  const index = firstIndex + mail.groups.length;
+  const index = firstIndex + mail.groupCount;
   const mailboxes = new Map([[group.encryptTo[0] ?? '', { answer: account, password: null }]]);
   // Like linked files, it needs no notification.
   const copy = { ...group.copy, linksFiles: true, filesSignIn: online.accountSignIn } as const;

@@ -90,6 +90,7 @@ export async function protectMail(
     domainOwners: facts.domainOwners,
     cloud: facts.cloud,
   };
+  if (ports.resumed) return { ...done, notices: [] };
   const notices = [
     ...(await pdfInvitations(done, mail.passwords, ports)),
     ...(await senderNotices(done, mail, commands, facts, ports)),

@@ -36,8 +36,8 @@ export async function requestPdfPasswords(
   const access = new Map<string, PdfAccess>();
   if (sender === null) return access;
   // Only internal senders can give commands.
-  const inside = mail.facts.author !== null;
-  const commands = inside ? pdfCommandsOf(mail.facts.subject, pdfPolicy.commands) : NO_PDF_COMMANDS;
+  const obeysCommands = mail.facts.author !== null && !ports.resumed;
+  const commands = obeysCommands ? pdfCommandsOf(mail.facts.subject, pdfPolicy.commands) : NO_PDF_COMMANDS;
   if (!mail.plans.some(({ copies }) => copies.some(({ protection }) => protection.encrypt === 'pdf')))
     return access;
   const days = senderControlUrl === undefined ? null : expiryDaysIn(mail.facts.subject);
@@ -55,6 +55,7 @@ export async function requestPdfPasswords(
       messageId: firstValue(mail.entity.header, 'message-id') ?? '',
       subject: withoutCommands(mail.facts.subject, commandWords),
       commands: { ...commands, reset: commands.reset && isOnlyAddressee(mail, recipient) },
+      version: ports.resumed?.pdfPassword(recipient),
       addresses: { name: namesOf(mail, sender, recipient).toName, replyTo, others },
       signIn: copy.protection.signIn ?? DEFAULT_SIGN_IN,
       filesSignIn: filesOpenLikePdf(copy) ? mailboxSignIn(copy) : undefined,
@@ -88,14 +89,14 @@ export async function requestPdfPasswords(
 export async function requestMailboxes(
   mail: PlannedMail,
   { webmailReset, senderControlUrl }: Pick<FactsResponse, 'webmailReset' | 'senderControlUrl'>,
-  ports: Pick<PipelinePorts, 'callMain' | 'pdfKeys'>,
+  ports: Pick<PipelinePorts, 'callMain' | 'pdfKeys' | 'resumed'>,
 ): Promise<ReadonlyMap<string, MailboxAccess>> {
   const access = new Map<string, MailboxAccess>();
   const sender = responsibleSender(mail);
   if (sender === null) return access;
   const { spoolId } = mail.header;
   const days = senderControlUrl === undefined ? null : expiryDaysIn(mail.facts.subject);
-  const wantsReset = requestsWebmailReset(mail, webmailReset);
+  const wantsReset = !ports.resumed && requestsWebmailReset(mail, webmailReset);
   for (const { recipient, copies } of mail.plans) {
     const inMailbox = copies.filter((copy) => copy.protection.encrypt === 'webmail' || copy.linksFiles);
     const signIn = [...new Set(inMailbox.flatMap(mailboxSignIn))];

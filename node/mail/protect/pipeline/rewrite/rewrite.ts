@@ -74,7 +74,8 @@ export async function rewriteMail(
 ): Promise<RewrittenMail> {
   await markConversation(mail, { facts, policy, policyOf }, ports.callMain);
   await prepareLaterNotices(mail, ports);
-  const numberOutcome = await storeSubjectNumber(mail, facts, ports.callMain); // First: a password may go by SMS.
+  // First, because a password may go by SMS.
+  const numberOutcome = ports.resumed ? null : await storeSubjectNumber(mail, facts, ports.callMain);
   const passwords = await requestPdfPasswords(mail, facts, subjectCommands(policy, facts), ports);
   const mailboxes = await requestMailboxes(mail, facts, ports);
   const rewritePolicy: RewritePolicy = {
@@ -163,7 +164,7 @@ export async function rewriteGroups(
     };
     groups.push({ ...group, version: bodyStatus ? withStatusInBody(version, bodyStatus) : version });
   }
-  return { ...mail, passwords, mailboxes, groups, keyFiles };
+  return { ...mail, passwords, mailboxes, groups, groupCount: groups.length, keyFiles };
 }
 
 type RewritePorts = Pick<PipelinePorts, 'callMain'> & {

@@ -99,7 +99,7 @@ describe('a message with a copy', () => {
     assert.deepEqual(b.names(b.layout.spoolReady), [sgf(whole), sgf(partly)].sort());
     assert.deepEqual(cluster.spoolOf('a'), { epoch: 2, owner: 'b' });
     assert.deepEqual([...(readPriorProgress(b.layout, partly)?.recipients ?? [])], ['x@example.com']);
-    assert.equal(readPriorProgress(b.layout, whole), null);
+    assert.equal(readPriorProgress(b.layout, whole)?.recipients.size, 0);
   });
 
   it('is copied to a third gateway after adoption', async () => {

@@ -1,0 +1,25 @@
+/** What a message keeps of its first decision for one recipient, so that a later decision cannot protect it less. Pure. */
+
+import type { Pass } from './actions.ts';
+import type { SignInMethod } from './sign-in-methods.ts';
+
+/** A storage format (`SpoolHeader.firstDecisions`), so fields may only be added. */
+export interface FirstDecision {
+  readonly rule: string | null;
+  /** The rule's passes at that time. */
+  readonly passes: readonly Pass[];
+  /** The copies that were to be encrypted. Empty if the message had to wait for a key or password. */
+  readonly encrypted: readonly EncryptedCopy[];
+  /** Addresses whose copies have already been queued, and are not made again. */
+  readonly served?: readonly string[];
+  /** The rules at the time of acceptance stopped the message, or their result cannot be established. */
+  readonly obstacle?: 'stopped' | 'unknown';
+}
+
+export interface EncryptedCopy {
+  /** Absent for the recipient's own copy. */
+  readonly deliverTo?: string;
+  readonly encrypt: 'smime' | 'openpgp' | 'pdf' | 'webmail' | 'tls';
+  readonly headers: 'copied' | 'hidden';
+  readonly signIn?: readonly SignInMethod[];
+}

@@ -1,0 +1,85 @@
+/** Reconstructs a decision of which there is no record, from the rules and keys at the time of acceptance. */
+
+import type { OpenedMail, ParsedMail } from '#domain/mail/stages.ts';
+import type { CompiledRuleSet } from '#domain/policy/compile.ts';
+import { PERSON_UNKNOWN } from '#domain/policy/facts.ts';
+import type { FirstDecision } from '#domain/policy/first-decision.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { encryptActions, encryptedCopies } from '#domain/policy/plan-first-decision.ts';
+import { PROTECTION_LEVEL, planLevel } from '#domain/policy/protection-order.ts';
+import { classify } from '../classify/gather-facts.ts';
+import { ruleSetCache } from '../classify/rule-set-cache.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
+import type { CallMain, FactsRequest } from '../contracts/requests.ts';
+import { planMail } from '../plan/decide.ts';
+import { type FirstDecisions, ruleBehind } from '../plan/first-decisions.ts';
+import { withRequiredContent } from '../plan/search-content.ts';
+import { withTlsFacts } from '../plan/tls-facts.ts';
+
+const UNKNOWN: FirstDecision = { rule: null, passes: [], encrypted: [], obstacle: 'unknown' };
+
+class NoRulesAtAcceptance extends Error {}
+
+/** `isAdopted`: another gateway accepted the message, and may have seen other answers from outside servers. */
+export async function decisionsAtAcceptance(
+  parsed: ParsedMail,
+  mail: OpenedMail,
+  isAdopted: boolean,
+  ports: PipelinePorts,
+): Promise<FirstDecisions> {
+  const decisions = new Map<string, FirstDecision>();
+  if (mail.header.portalCopy) return decisions;
+  const context = await classifyAtAcceptance(parsed, isAdopted, ports.callMain);
+  if (context === null) {
+    if (isAdopted) for (const { address } of mail.header.envelope.recipients) decisions.set(address, UNKNOWN);
+    return decisions;
+  }
+  const ruleSetFor = (recipient: string): CompiledRuleSet => context.policyOf(recipient).book;
+  const accepted = { ...mail, ...context.mail, facts: { ...mail.facts, ...context.mail.facts } };
+  const searched = await withRequiredContent(accepted, ruleSetFor, ports.callMain);
+  for (const plan of planMail(await withTlsFacts(searched, context, ports), ruleSetFor)) {
+    if (!isAdopted && (plan.inDoubt || plan.awaitsLookup)) continue; // It has been waiting for that answer.
+    const decision = { ...ruleBehind(plan, ruleSetFor(plan.recipient)), encrypted: encryptedCopies(plan) };
+    const methods = encryptActions(decision.passes).flatMap((action) => action.methods);
+    // A domain's TLS policy has no history. An owner that has reported any progress has also reported its bindings.
+    const mayHaveUsedTls =
+      isAdopted &&
+      ports.left.size === 0 &&
+      methods.includes('tls') &&
+      !mail.facts.isEncrypted &&
+      planLevel(plan) === PROTECTION_LEVEL.unencrypted;
+    if (isStopped(plan)) decisions.set(plan.recipient, { ...decision, obstacle: 'stopped' });
+    else if (mayHaveUsedTls) decisions.set(plan.recipient, { ...decision, obstacle: 'unknown' });
+    else if (methods.length + decision.encrypted.length > 0) decisions.set(plan.recipient, decision);
+  }
+  return decisions;
+}
+
+/** Null if no rule set had been published by then. */
+async function classifyAtAcceptance(parsed: ParsedMail, isAdopted: boolean, callMain: CallMain) {
+  const users: string[] = [];
+  const requestFacts = ruleSetCache(async (_, request: FactsRequest) => {
+    const facts = await callMain('factsAtAcceptance', { request, users, isAdopted });
+    if (facts === null) throw new NoRulesAtAcceptance();
+    return facts;
+  });
+  try {
+    return await classify(
+      parsed,
+      requestFacts,
+      async (addresses) => users.push(...addresses),
+      (request) => callMain('readDocuments', request),
+    );
+  } catch (error) {
+    if (error instanceof NoRulesAtAcceptance) return null;
+    throw error;
+  }
+}
+
+/** Whether the rules stop the message, whatever keys the recipient has. */
+function isStopped({ end }: RecipientPlan): boolean {
+  if (end.kind === 'hold') return end.byRule === true || end.reason.startsWith(PERSON_UNKNOWN);
+  if (end.kind === 'back-to-sender')
+    return end.failure === 'no-rule-matches' || end.failure === 'mistyped-command';
+  return end.kind === 'deleted';
+}

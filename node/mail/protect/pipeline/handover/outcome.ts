@@ -1,0 +1,134 @@
+/**
+ * The outcome of one run of the pipeline: all that another gateway needs, besides the original, to finish the run
+ * (ADR 0035). A format between versions, so fields may only be added.
+ */
+
+import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
+import type { HeldRecipient, ProtectedMail } from '#domain/mail/stages.ts';
+import type { FirstDecision } from '#domain/policy/first-decision.ts';
+import type { RecipientPlan } from '#domain/policy/plan.ts';
+import { recipientResults } from '../contracts/report.ts';
+import type { RuleSetRef } from '../contracts/requests.ts';
+import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
+import { type Enqueued, withNotified } from '../enqueue/enqueue.ts';
+import type { FirstDecisions } from '../plan/first-decisions.ts';
+
+export interface Outcome {
+  /** What earlier runs and operators have added to the spool header. */
+  readonly header: Omit<SpoolHeader, 'envelope' | 'session'>;
+  readonly groupCount: number;
+  readonly recipients: readonly RecipientOutcome[];
+  /** The decision record; null if none is kept. */
+  readonly record: string | null;
+}
+
+export interface RecipientOutcome {
+  readonly plan: RecipientPlan;
+  readonly ruleSet: RuleSetRef;
+  readonly decision: FirstDecision | undefined;
+  readonly queued: readonly QueuedCopy[];
+  readonly held: Omit<HeldRecipient, 'recipient'> | undefined;
+  readonly isDecrypted: boolean;
+  readonly access: Access;
+}
+
+export interface QueuedCopy {
+  /** Its position among the plan's copies. */
+  readonly pass: number;
+  /** Links to webmail contain this number, so it must not change. */
+  readonly group: number;
+  /** Its queue entry, and those of its online copies, linked files and notification. */
+  readonly queueIds: readonly string[];
+}
+
+/** Identifies the passwords that open the recipient's copies. */
+export interface Access {
+  readonly pdf?: { readonly stream: string; readonly version: number };
+  readonly mailbox?: { readonly stream: string; readonly opened: number; readonly version: number };
+}
+
+/** A run whose results are ready to be queued. */
+export interface Run {
+  readonly rewritten: RewrittenMail;
+  readonly mail: ProtectedMail;
+  readonly decisions: FirstDecisions;
+  readonly ruleSetRef: (recipient: string) => RuleSetRef;
+  readonly record: string | null;
+}
+
+export function describeOutcome(
+  { rewritten, mail, decisions, ruleSetRef, record }: Run,
+  { entries }: Enqueued,
+): Outcome {
+  const { groupCount } = rewritten;
+  const resultOf = recipientResults(mail);
+  const queued = new Map<string, QueuedCopy[]>();
+  for (const { pass, index: group, plannedFor } of rewritten.groups) {
+    for (const address of new Set(plannedFor)) {
+      const copies = resultOf(address).copies.filter(({ index }) => index % groupCount === group);
+      const queueIds = copies.flatMap((copy) => entries.get(copy) ?? []);
+      if (queueIds.length > 0)
+        queued.set(address, [...(queued.get(address) ?? []), { pass, group, queueIds }]);
+    }
+  }
+  const held = new Map(mail.held.map(({ recipient, ...why }) => [recipient.address, why]));
+  const { envelope: _envelope, session: _session, ...header } = withNotified(mail);
+  const recipients = mail.plans.map((plan) => ({
+    plan,
+    ruleSet: ruleSetRef(plan.recipient),
+    decision: decisions.get(plan.recipient),
+    queued: queued.get(plan.recipient) ?? [],
+    held: held.get(plan.recipient),
+    isDecrypted: mail.versions.get(plan.recipient)?.opened ?? false,
+    access: describeAccess(rewritten, plan.recipient),
+  }));
+  return { header, groupCount, recipients, record };
+}
+
+function describeAccess({ passwords, mailboxes }: RewrittenMail, recipient: string): Access {
+  const pdf = passwords.get(recipient)?.answer;
+  const mailbox = mailboxes.get(recipient)?.answer;
+  return {
+    ...(pdf?.kind === 'ready' && { pdf: { stream: pdf.stream, version: pdf.version } }),
+    ...(mailbox?.kind === 'ready' && {
+      mailbox: { stream: mailbox.stream, opened: mailbox.opened, version: mailbox.password },
+    }),
+  };
+}
+
+/**
+ * Reduces the outcomes, oldest first, to what remains to be done for the `open` recipients. `left` has the queue entries
+ * that have left. A later run replaces an earlier one, except for the copies that it did not make again.
+ */
+export function unfinishedOutcomes(
+  outcomes: readonly Outcome[],
+  open: ReadonlySet<string>,
+  left: ReadonlySet<string>,
+): Outcome[] {
+  const laterRuns = new Map<string, ((address: string) => boolean)[]>();
+  const unfinished: Outcome[] = [];
+  for (const outcome of outcomes.toReversed()) {
+    const { tlsFailure, tlsRetries } = outcome.header;
+    const isAfterTls = tlsFailure !== undefined || tlsRetries !== undefined;
+    const recipients: RecipientOutcome[] = [];
+    for (const recipient of new Map(outcome.recipients.map((item) => [item.plan.recipient, item])).values()) {
+      const { plan, decision } = recipient;
+      if (!open.has(plan.recipient)) continue;
+      const later = laterRuns.get(plan.recipient) ?? [];
+      const queued = recipient.queued.filter(({ pass, queueIds }) => {
+        const { deliverTo, protection } = plan.copies[pass]!;
+        // A copy that is bound to TLS also leaves the queue when the connection fails.
+        const isSent = protection.encrypt !== 'tls' && queueIds.every((queueId) => left.has(queueId));
+        return !isSent && !later.some((replaces) => replaces(deliverTo));
+      });
+      const held = later.length > 0 ? undefined : recipient.held;
+      if (queued.length > 0 || held) recipients.push({ ...recipient, queued, held });
+      const own = new Set(plan.copies.map(({ deliverTo }) => deliverTo));
+      const replaces = (address: string): boolean =>
+        own.has(address) || (isAfterTls ? address === plan.recipient : !decision?.served?.includes(address));
+      laterRuns.set(plan.recipient, [...later, replaces]);
+    }
+    if (recipients.length > 0) unfinished.unshift({ ...outcome, recipients });
+  }
+  return unfinished;
+}

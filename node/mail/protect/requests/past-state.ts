@@ -1,0 +1,169 @@
+/**
+ * Provides the read models, certificate validation and directories as they were when a message was accepted. Usually
+ * nothing that matters has changed since, and the current models serve. Otherwise the log is replayed up to the first change.
+ */
+
+import { setTimeout as wait } from 'node:timers/promises';
+import type { StoredEvent } from '#consensus/event-log.ts';
+import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
+import type { ValidateClient } from '#node/pki/revocation/client.ts';
+import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import type { CertificateValidator } from '#node/pki/validation/port.ts';
+import { replayInto } from '#node/storage/ledger/models-feed.ts';
+import type { LedgerPort } from '#node/storage/ledger/port.ts';
+import { textFile } from '#node/storage/ledger/text-file.ts';
+import { ReadModels } from '#projections/read-models.ts';
+import type { ProtectContext } from '../context/context.ts';
+import type { UserDirectory } from '../directory/user-directory.ts';
+
+const PAGE_EVENTS = 200n;
+const REPLAYS_MAX = 2; // Each needs as much memory as the current models.
+const REPLAY_WAIT_MS = 10_000; // After that the message is deferred, and the replay continues.
+const CRL_AGE_MS_MAX = 10 * DAY_MS; // Another gateway may have used a CRL this old (S/MIME Baseline Requirements 4.9.7).
+
+/** Frequent events that cannot take protection away. Any other kind counts as a change. */
+const HARMLESS_PREFIXES = [
+  'Api',
+  'Backup',
+  'CertificateImported',
+  'CertificateIssued',
+  'Checkpoint',
+  'CrlIssued',
+  'Departure',
+  'Gateway',
+  'HeldMail',
+  'KeyGenerated',
+  'OneTimeCode',
+  'Operator',
+  'PartnerCapabilitiesLearnt',
+  'PartnerKeyImported',
+  'PdfLogin',
+  'PdfPassword',
+  'PdfReply',
+  'PersonEnrolled',
+  'PersonEquipped',
+  'ProcessRestarted',
+  'QueuedMail',
+  'RunLevelSet',
+  'TracesSearched',
+  'Upgrade',
+  'WebmailAccountOpened',
+  'WebmailPartner',
+  'WebmailPassword',
+  'WebmailSender',
+];
+
+export interface PastState {
+  readonly models: ReadModels;
+  readonly directory: UserDirectory;
+  readonly validator: CertificateValidator;
+}
+
+/** Rejects with `unavailable` while the log is being replayed. */
+export type PastStates = (atMs: number, isAdopted: boolean) => Promise<PastState>;
+
+interface Ports extends Pick<ProtectContext, 'models' | 'layout'> {
+  readonly ledger: Pick<LedgerPort, 'read' | 'head'>;
+  readonly validate: Omit<ValidateClient, 'close'>;
+  readonly directory: UserDirectory;
+  readonly directoryFor: (models: ReadModels) => UserDirectory;
+}
+
+interface Replay {
+  readonly result: Promise<Omit<PastState, 'validator'>>;
+  wasUsed: boolean;
+}
+
+export function pastStates(ports: Ports): PastStates {
+  const firstChangeAfter = changeFinder(ports.ledger);
+  const replays = new Map<bigint, Replay>();
+
+  function startReplay(position: bigint): Replay {
+    if (replays.size >= REPLAYS_MAX) {
+      const used = [...replays].find(([, { wasUsed }]) => wasUsed);
+      if (!used) throw replayPending();
+      replays.delete(used[0]);
+    }
+    const texts = textFile(ports.layout.modelTexts, { keeps: false });
+    texts.successor(); // Closes the file once nothing refers to it.
+    const models = new ReadModels(texts);
+    const result = replayInto(ports.ledger, models, position).then(() => ({
+      models,
+      directory: ports.directoryFor(models),
+    }));
+    const forget = forgetter(replays, position);
+    result.then(() => setTimeout(forget, MINUTE_MS).unref(), forget);
+    const replay = { result, wasUsed: false };
+    replays.set(position, replay);
+    return replay;
+  }
+
+  async function stateAt(position: bigint): Promise<Omit<PastState, 'validator'>> {
+    const replay = replays.get(position) ?? startReplay(position);
+    const state = await Promise.race([replay.result, wait(REPLAY_WAIT_MS, null, { ref: false })]);
+    if (state === null) throw replayPending();
+    replay.wasUsed = true;
+    return state;
+  }
+
+  return async (atMs, isAdopted) => {
+    const change = await firstChangeAfter(atMs);
+    const { models, directory } = change === null ? ports : await stateAt(change - 1n);
+    const validate = withoutRevocationsSince(ports.validate, isAdopted ? atMs - CRL_AGE_MS_MAX : atMs);
+    return { models, directory, validator: certificateValidator(models, validate, () => atMs) };
+  };
+}
+
+/** Defined outside `startReplay`, so that a pending timer does not keep evicted models in memory. */
+const forgetter = (replays: Map<bigint, Replay>, position: bigint) => (): boolean => replays.delete(position);
+
+const replayPending = (): Error =>
+  Object.assign(new Error('the rules and keys at the time of acceptance are being loaded'), {
+    code: 'unavailable',
+  });
+
+function withoutRevocationsSince(validate: Ports['validate'], sinceMs: number): Ports['validate'] {
+  return {
+    ...validate,
+    statusOf: async (query) =>
+      (await validate.statusOf(query)).map((status) =>
+        status.kind === 'revoked' && status.atMs > sinceMs ? { kind: 'good', untilMs: 0 } : status,
+      ),
+  };
+}
+
+/**
+ * Returns a function that finds the position of the first change after a time, or null. Times in the log are only roughly in
+ * order, so it reads backwards until a whole page is older. Messages that wait together share one search.
+ */
+function changeFinder(ledger: Ports['ledger']): (atMs: number) => Promise<bigint | null> {
+  type Change = Pick<StoredEvent, 'position' | 'atMs'>;
+  let known = { sinceMs: Number.POSITIVE_INFINITY, head: 0n, changes: [] as Change[] };
+  return async (atMs) => {
+    const { position: head } = await ledger.head();
+    const base =
+      known.sinceMs <= atMs && known.head <= head ? known : { sinceMs: atMs, head: 0n, changes: [] };
+    const found: Change[] = [];
+    let end = head;
+    while (end > base.head) {
+      const start = end - PAGE_EVENTS > base.head ? end - PAGE_EVENTS : base.head;
+      const events: StoredEvent[] = [];
+      while (events.length < end - start) {
+        const from = start + 1n + BigInt(events.length);
+        const page = await ledger.read(from, Number(end - from) + 1);
+        if (page.length === 0) throw replayPending();
+        events.push(...page);
+      }
+      const changes = events.filter(
+        ({ kind }) => !HARMLESS_PREFIXES.some((prefix) => kind.startsWith(prefix)),
+      );
+      found.unshift(...changes.map((event) => ({ position: event.position, atMs: event.atMs })));
+      end = start;
+      if (events.every((event) => event.atMs <= atMs)) break;
+    }
+    const isContinued = end === base.head;
+    const changes = isContinued ? [...base.changes, ...found] : found;
+    known = { sinceMs: isContinued ? base.sinceMs : atMs, head, changes };
+    return changes.find((change) => change.atMs > atMs)?.position ?? null;
+  };
+}
