@@ -1,0 +1,234 @@
+/**
+ * Seeded sequences of everyday events on a real pair, compared with a model of what must be protected. GnuPG makes the keys and
+ * qpdf opens the PDFs. SEALGATE_SEED chooses the sequence, and SEALGATE_ROUNDS its length.
+ */
+import assert from 'node:assert/strict';
+import { after, before, it } from 'node:test';
+import { seededRandom } from '../support/fault/seeded-random.ts';
+import { gnupgPartner } from '../support/gateway/gnupg-partner.ts';
+import { partsOf, pdfPartner } from '../support/gateway/pdf-partner.ts';
+import { ALICE, type HandoverPair, handoverPair, PASS_EVERYTHING, readableText } from './handover-pair.ts';
+
+const SEED = Number(process.env.SEALGATE_SEED ?? 1);
+const ROUNDS = Number(process.env.SEALGATE_ROUNDS ?? 4);
+const INSIDE = 'example.org';
+const OUTSIDE = 'client.example';
+const PATIENTS = ['ann', 'ben', 'cleo'].map((name) => `${name}@${OUTSIDE}`);
+const KEY_LIFETIME_S = 4;
+
+const random = seededRandom(SEED);
+const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)]!;
+const shuffled = <T>(items: readonly T[]): T[] =>
+  items
+    .map((item) => ({ item, rank: random() }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ item }) => item);
+
+interface Sent {
+  secret: string;
+  messageId: string;
+  spoolId: string;
+  to: string[];
+  references: string[];
+  /** Its sender asked for protection, or it continues a message for which she did. */
+  isConfidential: boolean;
+  protectedFor: string[];
+}
+
+let pair: HandoverPair;
+const gnupg = gnupgPartner(`unused@${OUTSIDE}`);
+const qpdf = pdfPartner();
+const ruleSets: Record<string, object> = { none: PASS_EVERYTHING };
+let rules = 'where-possible';
+/** When each recipient's key expires. */
+const keys = new Map<string, number>();
+const sent: Sent[] = [];
+const opened = new Set<Buffer>();
+const history: string[] = [];
+
+before(async () => {
+  pair = await handoverPair();
+  for (const name of ['where-possible', 'everything-or-pdf']) ruleSets[name] = await pair.template(name);
+  await pair.publish(ruleSets[rules]!);
+  await pair.synchronise();
+});
+after(async () => {
+  await pair?.remove();
+  gnupg.remove();
+  qpdf.remove();
+});
+
+async function send(to: string[], subject: string, parent?: Sent, headers = '') {
+  const quote = parent ? `> ${parent.secret}` : '';
+  const message = await pair.send(pick(pair.cluster.gateways), to, { subject, headers, quote });
+  await pair.processed();
+  const isConfidential =
+    rules !== 'none' && (subject.includes('[secure]') || parent?.isConfidential === true);
+  const hasKey = (address: string) => rules !== 'none' && (keys.get(address) ?? 0) > Date.now();
+  const protectedFor = to.filter(
+    (address) => isConfidential || rules === 'everything-or-pdf' || hasKey(address),
+  );
+  sent.push({
+    ...message,
+    to,
+    references: [...(parent?.references ?? []), message.messageId],
+    isConfidential,
+    protectedFor,
+  });
+  return `${message.secret} "${subject}" to ${to}`;
+}
+
+async function newPartner(lifetimeS: number) {
+  const address = `partner-${keys.size}@${OUTSIDE}`;
+  keys.set(address, Date.now() + (lifetimeS - 1) * 1000);
+  gnupg.run(['--quick-generate-key', address, 'future-default', 'default', `seconds=${lifetimeS}`]);
+  const expiredAtMs = Date.now() + (lifetimeS + 1) * 1000;
+  const id = await pair.importKey(gnupg.run(['--armor', '--export', address]));
+  await pair.synchronise();
+  return { address, id, expiredAtMs };
+}
+
+const STEPS = {
+  send: () =>
+    send(
+      shuffled(PATIENTS).slice(0, pick([1, 2])),
+      pick(['Results', '[secure] Results', '[secure] Results']),
+    ),
+  sendWithReset: () =>
+    send([pick([...PATIENTS, `new-${sent.length}@${OUTSIDE}`])], '[secure] {pdf-reset} Results'),
+  /** The recipient answers by ordinary email, and the user presses Reply. */
+  async reply() {
+    const parent = pick(sent);
+    const [from] = parent.to;
+    const thread = (ids: string[]) => `In-Reply-To: ${ids.at(-1)}\r\nReferences: ${ids.join(' ')}\r\n`;
+    const answer = await pair.send(pick(pair.cluster.gateways), [ALICE], {
+      from,
+      subject: 'Re: Results',
+      headers: thread(parent.references),
+    });
+    await pair.processed();
+    return send([from!], 'Re: Results', parent, thread([...parent.references, answer.messageId]));
+  },
+  forward() {
+    const parent = pick(sent);
+    const field = pick(['References', 'In-Reply-To', 'X-Forwarded-Message-Id']);
+    return send([pick(PATIENTS)], 'Fwd: Results', parent, `${field}: ${parent.messageId}\r\n`);
+  },
+  async changeRules() {
+    rules = rules === 'where-possible' ? pick(['none', 'none', 'everything-or-pdf']) : 'where-possible';
+    await pair.publish(ruleSets[rules]!);
+    await pair.synchronise();
+    return rules;
+  },
+  async revokeKey() {
+    const { address, id } = await newPartner(86_400);
+    const message = await send([address], pick(['Results', '[secure] Results']));
+    await pair.change('certificates.revoke', { id, why: 'keyCompromise' });
+    keys.set(address, 0);
+    await pair.synchronise();
+    return message;
+  },
+  async expireKey() {
+    const { address, expiredAtMs } = await newPartner(KEY_LIFETIME_S);
+    const message = await send([address], pick(['Results', '[secure] Results']));
+    await pair.eventually(() => Date.now() > expiredAtMs, 'the key is still valid');
+    return message;
+  },
+  async resetPassword() {
+    const recipient = pick(PATIENTS);
+    const reset = pair.change('pdf.reset', { sender: ALICE, recipient });
+    await reset.catch((error) => assert.match(error.message, /password|not.found|unknown/i));
+    await pair.synchronise();
+    return recipient;
+  },
+  async defer() {
+    for (const name of pick([[OUTSIDE], [OUTSIDE], [INSIDE], [INSIDE, OUTSIDE], [pick(PATIENTS)]]))
+      pair.deferred.add(name);
+    return [...pair.deferred].join();
+  },
+  async deliver() {
+    pair.deferred.clear();
+    for (const { messageId, spoolId, to, secret } of sent) {
+      for (const address of to) {
+        const isDelivered = () =>
+          pair.mails(address).some(({ text }) => text.includes(`Message-ID: ${messageId}`));
+        const isQuarantined = async () =>
+          keys.has(address) && (await pair.quarantine()).some(({ holdId }) => holdId.startsWith(spoolId));
+        await pair.eventually(
+          () => isDelivered() || isQuarantined(),
+          describe(`${secret} for ${address} is lost`),
+        );
+      }
+    }
+    return '';
+  },
+  drain: () => handOver(pair.drain),
+  kill: () => handOver(pair.kill),
+};
+
+async function handOver(act: HandoverPair['drain']) {
+  const index = pick([0, 1]);
+  await act(pair.cluster.gateways[index]!);
+  await pair.processed();
+  return `gateway ${index + 1}`;
+}
+
+const describe = (problem: string) => `seed ${SEED}: ${problem}\n${history.join('\n')}`;
+
+async function checkInvariants() {
+  for (const mail of pair.mails(OUTSIDE)) {
+    const text = readableText(mail);
+    const message = sent.findLast(({ secret }) => text.includes(secret));
+    const exposed = message?.protectedFor.find((address) => mail.recipients.includes(address));
+    assert.equal(exposed, undefined, describe(`${message?.secret} left readable for ${exposed}`));
+
+    const pdf = partsOf(mail).find(({ type }) => type === 'application/pdf')?.body;
+    // While the sender's server defers, the notice is still on its way.
+    if (!pdf || opened.has(mail.raw) || pair.deferred.has(INSIDE)) continue;
+    const opens = () =>
+      pair
+        .passwords()
+        .reverse()
+        .some((password) => qpdf.opens(pdf, password));
+    await pair.eventually(opens, describe(`nobody was told the password of a PDF for ${mail.recipients}`));
+    opened.add(mail.raw);
+  }
+}
+
+function* sequence(): Generator<keyof typeof STEPS> {
+  yield 'send';
+  for (let round = 0; round < ROUNDS; round++) {
+    const keyLoss = round % 2 === 0 ? 'revokeKey' : 'expireKey';
+    yield 'defer';
+    yield* shuffled([
+      'send',
+      'send',
+      'send',
+      'sendWithReset',
+      'reply',
+      'forward',
+      'changeRules',
+      'resetPassword',
+      keyLoss,
+    ] as const);
+    yield* shuffled([round % 3 === 1 ? 'kill' : 'drain', 'reply'] as const);
+    if (random() < 0.6) yield 'deliver';
+  }
+  yield 'deliver';
+}
+
+it('no protected text leaves readable, and every PDF opens with a password that the sender was told', async () => {
+  for (const step of sequence()) {
+    history.push(`${step} ${await STEPS[step]()}`);
+    await checkInvariants();
+  }
+  assert.ok(
+    opened.size > 0 && sent.some(({ protectedFor }) => protectedFor.length > 0),
+    'nothing was protected',
+  );
+  const texts = pair.mails(OUTSIDE).map(readableText);
+  assert.ok(
+    sent.some(({ secret }) => texts.some((text) => text.includes(secret))),
+    'unprotected text was never recognised',
+  );
+});

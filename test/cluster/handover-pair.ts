@@ -1,0 +1,165 @@
+/** A real pair whose mail goes to one scripted server, which defers the recipients that a test names. */
+import { readdirSync } from 'node:fs';
+import { parse } from 'yaml';
+import { killAll } from '../support/cluster/kill-gateway.ts';
+import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
+import type { CapturedMail } from '../support/gateway/mail-catcher.ts';
+import { partsOf } from '../support/gateway/pdf-partner.ts';
+import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { submit } from '../support/gateway/submit.ts';
+import { until } from '../support/gateway/until.ts';
+import { nextHop } from '../support/node/mail/send/next-hop.ts';
+
+export const ALICE = 'alice@example.org';
+const WITHIN_MS = 120_000;
+
+export const PASS_EVERYTHING = {
+  version: 1,
+  commands: {},
+  rules: [{ name: 'Pass', when: { always: true }, passes: [{ actions: [{ do: 'nothing' }] }] }],
+};
+
+/** All that can be read without a key or password. */
+export const readableText = (mail: CapturedMail): string =>
+  [mail.text, ...partsOf(mail).map(({ body }) => body.toString('utf8'))].join('\n');
+
+export type HandoverPair = Awaited<ReturnType<typeof handoverPair>>;
+
+/** `firstSettings` are for the first gateway only. */
+export async function handoverPair(firstSettings = {}) {
+  /** Addresses and domains. */
+  const deferred = new Set<string>();
+  const hop = await nextHop({
+    on(line) {
+      const [, address = '', domain = ''] = /^RCPT TO:<(.+?@(.+?))>/.exec(line) ?? [];
+      return deferred.has(address) || deferred.has(domain) ? '451 4.2.0 not now' : undefined;
+    },
+  });
+  const routes = [{ domain: '*', host: '127.0.0.1', port: hop.port, tls: 'none' }];
+  const settings: Record<string, object> = { send: { routes, retryAfterMs: [1000] }, ...firstSettings };
+  const cluster = await ScratchCluster.start({ settings });
+  for (const name of Object.keys(firstSettings)) delete settings[name];
+  let serial = 0;
+
+  const mails = (to: string) =>
+    hop.mails
+      .filter((mail) => mail.to.some((address) => address.endsWith(to)))
+      .map(
+        ({ from, to, raw }) =>
+          ({ sender: from, recipients: to, raw, text: raw.toString('latin1') }) as CapturedMail,
+      );
+  const eventually = (condition: () => boolean | Promise<boolean>, what: string) =>
+    until(condition, WITHIN_MS, () => `${what}\n${cluster.output().slice(-20_000)}`);
+  const files = (folder: string) => readdirSync(folder).filter((name) => name.endsWith('.sgf'));
+
+  /** Resolves when the pipelines of both gateways have seen all changes so far. */
+  async function synchronise(gateways = cluster.gateways) {
+    const domain = `sync-${++serial}.example`;
+    await addDomain(cluster.first, domain);
+    // The listener learns of a domain from `protect`.
+    for (const { outsidePort } of gateways) {
+      const probe = {
+        from: 'probe@elsewhere.example',
+        to: [`probe@${domain}`],
+        mail: 'Subject: probe\r\n\r\n.\r\n',
+      };
+      await eventually(() => submit(outsidePort, probe).then(Boolean, () => false), `${domain} is unknown`);
+    }
+  }
+
+  const change = <T>(procedure: string, input: object) =>
+    cluster.first.admin.change<T>(procedure, { reason: 'test', ...input });
+
+  const isCopied = async (): Promise<boolean> => {
+    const holds = (holder: Gateway, name: string) =>
+      readdirSync(holder.layout.shadow, { recursive: true }).some((path) => String(path).endsWith(name));
+    return cluster.gateways.every((owner, n) =>
+      [owner.layout.spoolReady, owner.layout.spoolKept]
+        .flatMap(files)
+        .every((name) => holds(cluster.gateways[1 - n]!, name)),
+    );
+  };
+
+  const pair = {
+    cluster,
+    deferred,
+    mails,
+    eventually,
+    synchronise,
+    change,
+    template: async (name: string) =>
+      parse((await succeeds(cli(cluster.first.settingsFile, 'policy', 'template', name))).out),
+    async publish(book: object) {
+      const { version } = await cluster.first.admin.query<{ version: number }>('policy.state');
+      await cluster.first.admin.change('policy.saveDraft', { book, version });
+      await change('policy.publish', { version: version + 1 });
+    },
+    /** Returns its ID. */
+    async importKey(file: Buffer): Promise<string> {
+      const input = { fileName: 'key', base64: file.toString('base64'), password: '' };
+      return (await change<{ entries: { id: string }[] }>('certificates.import', input)).entries[0]!.id;
+    },
+    /** The body begins with `secret`, which no other message has unless it quotes this one. */
+    async send(
+      via: Gateway,
+      to: string[],
+      { subject = 'Results', headers = '', quote = '', from = ALICE } = {},
+    ) {
+      const secret = `finding-${++serial}-end`;
+      const messageId = `<message-${serial}@${from.split('@')[1]}>`;
+      const mail = `From: ${from}\r\nTo: ${to.join(', ')}\r\nSubject: ${subject}\r\nMessage-ID: ${messageId}\r\n${headers}\r\n${secret}\r\n${quote}\r\n`;
+      const reply = await submit(from === ALICE ? via.insidePort : via.outsidePort, { from, to, mail });
+      return { secret, messageId, spoolId: reply.slice(reply.lastIndexOf(' ') + 1) };
+    },
+    processed: () =>
+      eventually(
+        () => cluster.gateways.every(({ layout }) => files(layout.spoolReady).length === 0),
+        'not processed',
+      ),
+    /** The passwords in the notices that the sender has received. */
+    passwords: () => [
+      ...new Set(
+        mails(ALICE).flatMap((mail) =>
+          [...readableText(mail).matchAll(/Password: (\d+)\s/g)].map((match) => match[1]!),
+        ),
+      ),
+    ],
+    quarantine: () =>
+      cluster.first.admin.query<{ holdId: string; spoolId: string; recipients: string[]; reason: string }[]>(
+        'queue.held',
+      ),
+    async drain(gateway: Gateway) {
+      const command = ['cluster', 'drain', `gw-${cluster.gateways.indexOf(gateway) + 1}`, '--reason', 'test'];
+      await succeeds(cli(cluster.first.settingsFile, ...command));
+      await succeeds(cli(cluster.first.settingsFile, ...command, '--cancel'));
+      await synchronise();
+    },
+    /** Starts it again once the other gateway has taken over. Its etcd keeps running. */
+    async kill(gateway: Gateway) {
+      await eventually(() => isCopied().catch(() => false), 'not copied');
+      await killAll(gateway);
+      const { layout } = cluster.gateways.find((other) => other !== gateway)!;
+      const hasCopies = async () =>
+        readdirSync(layout.shadow, { recursive: true }).some((path) => String(path).endsWith('.sgf'));
+      await eventually(async () => !(await hasCopies().catch(() => true)), 'not taken over');
+      await gateway.start();
+      for (const member of cluster.gateways) await cluster.whole(member);
+      await synchronise();
+    },
+    async remove() {
+      await cluster.remove();
+      await hop.close();
+    },
+  };
+  try {
+    await cluster.init();
+    await cluster.join('gateway');
+    await addDomain(cluster.first, 'example.org');
+    for (const member of cluster.gateways) await cluster.whole(member);
+    await synchronise();
+  } catch (error) {
+    await pair.remove();
+    throw error;
+  }
+  return pair;
+}

@@ -1,0 +1,192 @@
+/** What a message keeps when another gateway finishes it. Uses a real pair with webmail, OpenSSL and qpdf. */
+import assert from 'node:assert/strict';
+import { after, before, beforeEach, describe, it } from 'node:test';
+import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
+import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
+import { cli, succeeds } from '../support/cluster/run-cluster.ts';
+import { childrenOf } from '../support/fault/process-tree.ts';
+import { freePort } from '../support/free-port.ts';
+import { opensslPartner } from '../support/gateway/openssl.ts';
+import { pdfOf, pdfPartner, textOf } from '../support/gateway/pdf-partner.ts';
+import type { Gateway } from '../support/gateway/run-gateway.ts';
+import { ALICE, type HandoverPair, handoverPair, PASS_EVERYTHING, readableText } from './handover-pair.ts';
+
+const OFFICER = 'officer@example.org';
+const ARCHIVE = 'archive@archive.example';
+const qpdf = pdfPartner();
+let pair: HandoverPair;
+let first: Gateway;
+let second: Gateway;
+
+const client = (name: string) => `${name}@client.example`;
+const encrypt = (methods: string[], otherwise = 'clear') => ({ do: 'encrypt', methods, otherwise });
+const rule = (name: string, actions: object[], ...before: object[]) => ({
+  name,
+  when: { recipient: `${name}*@client.example` },
+  passes: [...before, { actions }],
+});
+const RULES = {
+  ...PASS_EVERYTHING,
+  rules: [
+    rule('pdf', [encrypt(['pdf'])]),
+    rule('alerted', [encrypt(['pdf']), { do: 'alert', to: [OFFICER] }]),
+    rule('webmail', [encrypt(['webmail'])]),
+    rule('key', [encrypt(['smime'])]),
+    rule('either', [encrypt(['smime', 'pdf'])], { deliverTo: ARCHIVE, actions: [{ do: 'nothing' }] }),
+    rule('waits', [encrypt(['smime'], 'hold')]),
+    rule('stopped', [{ do: 'backToSender' }]),
+    ...PASS_EVERYTHING.rules,
+  ],
+};
+
+before(async () => {
+  const [port, linkPort] = await Promise.all([freePort(), freePort()]);
+  pair = await handoverPair({ webmail: { port, linkPort, linkHost: '127.0.0.1', freeBytesMin: 0 } });
+  [first, second] = pair.cluster.gateways as [Gateway, Gateway];
+  await first.admin.change('webmail.addServer', { name: 'dmz', token: /SGW1\.\S+/.exec(first.output())![0] });
+  await pair.change('webmail.setPolicy', {
+    policy: webmailPolicySchema.parse({ url: `http://127.0.0.1:${port}/` }),
+  });
+  await pair.change('pdf.setPolicy', { policy: pdfPolicySchema.parse({ readOnline: true }) });
+});
+beforeEach(async () => {
+  await pair.publish(RULES);
+  await pair.synchronise();
+});
+after(async () => {
+  await pair?.remove();
+  qpdf.remove();
+});
+
+function importCertificate(address: string) {
+  const partner = opensslPartner(address);
+  partner.remove();
+  return pair.importKey(partner.certificate);
+}
+
+async function onlyMail(address: string) {
+  await pair.eventually(() => pair.mails(address).length > 0, `nothing for ${address}`);
+  assert.equal(pair.mails(address).length, 1, address);
+  return pair.mails(address)[0]!;
+}
+
+async function assertUsablePdf(address: string) {
+  const mail = await onlyMail(address);
+  const opens = () => pair.passwords().some((password) => qpdf.opens(pdfOf(mail), password));
+  await pair.eventually(opens, `no password opens the PDF for ${address}`);
+  const link = /http\S+/.exec(textOf(mail))![0];
+  await pair.eventually(async () => (await fetch(link)).status === 200, `no online copy at ${link}`);
+}
+
+async function quarantined(address: string, reason: string) {
+  const find = async () =>
+    (await pair.quarantine()).find((row) => row.recipients.includes(address) && row.reason === reason);
+  await pair.eventually(
+    async () => (await find()) !== undefined,
+    `${address} is not quarantined with ${reason}`,
+  );
+  assert.deepEqual(pair.mails(address), []);
+  return (await find())!.holdId;
+}
+
+const noticesAbout = ({ messageId }: { messageId: string }) =>
+  pair.mails(ALICE).filter(({ text }) => text.includes(messageId));
+
+describe('a gateway that takes over', () => {
+  it('keeps the first decision and password, but not a revoked key', async () => {
+    await importCertificate(client('key-valid'));
+    const revoked = [
+      await importCertificate(client('key-revoked')),
+      await importCertificate(client('either')),
+    ];
+    await pair.synchronise();
+    const late = ['pdf-late', 'key-valid', 'key-revoked', 'either', 'webmail-late'].map(client);
+    for (const address of [...late, client('pdf-reset')]) pair.deferred.add(address);
+    const message = await pair.send(second, [client('pdf-early'), ...late, client('waits')]);
+    const reset = await pair.send(second, [client('pdf-reset')], { subject: '{pdf-reset} Results' });
+    await assertUsablePdf(client('pdf-early'));
+    await pair.eventually(() => noticesAbout(reset).length > 0, 'no notice');
+
+    await pair.publish(PASS_EVERYTHING);
+    await pair.change('pdf.reset', { sender: ALICE, recipient: client('pdf-late') });
+    for (const id of revoked) await pair.change('certificates.revoke', { id, why: 'keyCompromise' });
+    await pair.synchronise();
+    await pair.drain(second);
+    await pair.drain(first);
+    pair.deferred.clear();
+
+    for (const name of ['pdf-late', 'pdf-reset', 'either', 'pdf-early']) await assertUsablePdf(client(name));
+    assert.match((await onlyMail(client('key-valid'))).text, /enveloped-data/i);
+    assert.equal(
+      (await fetch(/http\S+/.exec(textOf(await onlyMail(client('webmail-late'))))![0])).status,
+      200,
+    );
+    await onlyMail(ARCHIVE);
+    assert.equal(noticesAbout(reset).length, 1);
+    const trace = await succeeds(cli(first.settingsFile, 'trace', message.spoolId));
+    assert.match(trace.out, /whose decision still applies/);
+    await succeeds(cli(first.settingsFile, 'trace', message.spoolId, '--replay'));
+
+    await quarantined(client('key-revoked'), 'protection-unavailable');
+    await importCertificate(client('key-revoked'));
+    assert.match((await onlyMail(client('key-revoked'))).text, /enveloped-data/i);
+
+    const release = async (act: string, reason: string) =>
+      pair.change('queue.actOnHeld', {
+        act,
+        holdIds: [await quarantined(client('waits'), reason)],
+        text: '',
+      });
+    await release('release', 'recipient-key-missing');
+    assert.ok(pair.mails('client.example').every((mail) => !readableText(mail).includes(message.secret)));
+    await release('pastRule', 'protection-unavailable');
+    assert.ok((await onlyMail(client('waits'))).text.includes(message.secret));
+  });
+
+  it('delivers the notices, alerts and bounces that were still queued', async () => {
+    pair.deferred.add('example.org');
+    const message = await pair.send(second, ['alerted', 'webmail-new', 'stopped-early'].map(client));
+    await onlyMail(client('alerted'));
+    await onlyMail(client('webmail-new'));
+    await pair.publish(PASS_EVERYTHING);
+    await pair.drain(second);
+    pair.deferred.clear();
+
+    await assertUsablePdf(client('alerted'));
+    await onlyMail(OFFICER);
+    await pair.eventually(() => noticesAbout(message).length === 2, 'the notice or the bounce is missing');
+    assert.equal(
+      noticesAbout(message)
+        .map(textOf)
+        .join()
+        .match(/Password: /g)?.length,
+      2,
+    );
+    await onlyMail(client('webmail-new'));
+    assert.deepEqual(pair.mails(client('stopped-early')), []);
+  });
+
+  it('takes the stricter of the decisions at acceptance and now, if it knows no outcome', async () => {
+    const id = await importCertificate(client('key-unknown'));
+    await pair.synchronise();
+    await pair.processed();
+    const protect = childrenOf(second.process().pid!).find(({ name }) => name === 'protect')!;
+    process.kill(protect.pid, 'SIGSTOP');
+    const { secret } = await pair.send(
+      second,
+      ['pdf-unknown', 'key-unknown', 'stopped-unknown', 'stricter', 'plain'].map(client),
+    );
+    await pair.publish({
+      ...PASS_EVERYTHING,
+      rules: [rule('stricter', [encrypt(['pdf'])]), ...PASS_EVERYTHING.rules],
+    });
+    await pair.change('certificates.revoke', { id, why: 'keyCompromise' });
+    await pair.synchronise([first]);
+    await pair.kill(second);
+
+    for (const name of ['pdf-unknown', 'stricter']) await assertUsablePdf(client(name));
+    await quarantined(client('key-unknown'), 'protection-unavailable');
+    await quarantined(client('stopped-unknown'), 'stopped-at-acceptance');
+    assert.ok((await onlyMail(client('plain'))).text.includes(secret));
+  });
+});
