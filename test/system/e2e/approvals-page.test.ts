@@ -7,6 +7,8 @@ import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import { describeRuleChange } from '#node/admin/features/policy/rules/describe-rule-change.ts';
 import { describeChange } from '#node/admin/server/api/change-text.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
@@ -160,6 +162,29 @@ describe('the approvals page', () => {
     await stage.confirm('Turn on');
     await page.getByRole('button', { name: 'Turn off' }).waitFor();
     assert.equal(web.state.approvals.protectsContent, true);
+  });
+
+  it('shows a change of rules in the side panel and the dialog, new recipients first', async () => {
+    const after = structuredClone(DEFAULT_RULE_SET);
+    after.rules
+      .find(({ name }) => name === 'Incoming')
+      ?.passes[0]?.actions.push({ do: 'forward', to: ['eve@example.org'], instead: false });
+    const about = { draft: '11', change: describeRuleChange(DEFAULT_RULE_SET, after) };
+    const row = web.state.approvals.rows[0]!;
+    web.state.approvals.rows = [
+      { ...row, act: 'publish-rules', about, state: 'waiting', decision: null, mayApprove: true },
+    ];
+    await page.setViewportSize(DESK);
+    await page.reload();
+    const expected = /New recipient of mail.*eve@example\.org.*Before.*After.*forward/s;
+    await page.getByRole('cell', { name: row.reason }).click();
+    assert.match(await page.locator('dl').innerText(), expected);
+    await page.keyboard.press('Escape');
+    await page.getByRole('table').getByRole('button', { name: 'Approve', exact: true }).click();
+    assert.match(await page.getByRole('dialog').locator('dl').innerText(), expected);
+    await page.setViewportSize(PHONE);
+    await stage.fitsWidth('approving rules');
+    await stage.readableInDark('approving rules');
   });
 
   it('causes no browser errors', () => {

@@ -60,9 +60,11 @@ const WORDS = new Map([
   ...Object.entries({ base64: 'file', deputy: 'delegate', ms: '(ms)', mb: '(MB)' }),
 ]);
 
+const escapeLabel = (name: string): string => name.replace(INVISIBLE, codeOf).replace(/^\s|:/g, codeOf);
+
 /** `messengerUrl` becomes `Messenger URL`. A name that is data, such as a domain, is kept. */
 function labelOf(name: string): string {
-  if (!/^[a-z][a-zA-Z\d ]*$/.test(name)) return name.replace(INVISIBLE, codeOf).replace(/^\s|:/g, codeOf);
+  if (!/^[a-z][a-zA-Z\d ]*$/.test(name)) return escapeLabel(name);
   const words = name
     .replace(/^((?:from|until)\w*)Ms$/, '$1') // Shown as a date.
     .split(/(?<=[a-z\d])(?=[A-Z][a-z])/)
@@ -96,7 +98,7 @@ function fieldLines(label: string, path: string, value: unknown): string[] {
 
 /** The lines of a field that is added (`+`), removed (`-`) or only shown. None if `value` is undefined. */
 export const markedField = (mark: '+' | '-' | ' ', label: string, value: unknown): string[] =>
-  fieldLines(labelOf(label), '', value).map((line) => `${mark} ${line}`);
+  fieldLines(escapeLabel(label), '', value).map((line) => `${mark} ${line}`);
 
 /** A field, or one item of a list. */
 interface Entry {

@@ -34,6 +34,8 @@ export function describeRuleChange(before: RuleSet, after: RuleSet): string {
   ].join('\n');
 }
 
+const canonicalText = (value: object): string => Buffer.from(canonicalJson(value)).toString();
+
 /** As in a rule file, on one line. */
 const inline = (value: unknown): string =>
   stringify(value, {
@@ -63,12 +65,12 @@ function recipientLines(
 ): string[] {
   const oldRules = before.filter(decides);
   const newRules = after.filter(decides);
-  const positions = new Map(newRules.map((rule, index) => [canonicalJson(rule), index]));
+  const positions = new Map(newRules.map((rule, index) => [canonicalText(rule), index]));
   const usesChangedDefinition = ({ when }: Rule): boolean =>
     definitions.some(({ name }) => JSON.stringify(when).toLowerCase().includes(name.toLowerCase()));
   /** For each old rule, its new position, or Infinity if it has changed in any way. */
   const newPositions = oldRules.map((rule) =>
-    usesChangedDefinition(rule) ? Infinity : (positions.get(canonicalJson(rule)) ?? Infinity),
+    usesChangedDefinition(rule) ? Infinity : (positions.get(canonicalText(rule)) ?? Infinity),
   );
   const added: string[] = [];
   const widened: string[] = [];
@@ -99,10 +101,11 @@ function ruleLines(before: readonly Rule[], after: readonly Rule[]): string[] {
     const current = newFields.get(name);
     if (
       inPlace.has(name) &&
-      canonicalJson({ ...old, position: 0 }) === canonicalJson({ ...current, position: 0 })
+      canonicalText({ ...old, position: 0 }) === canonicalText({ ...current, position: 0 })
     )
       return [];
-    return [...markedField('-', `Rule '${name}'`, old), ...markedField('+', `Rule '${name}'`, current)];
+    const label = `Rule '${name.replaceAll(':', ' –')}'`; // A label cannot contain a colon.
+    return [...markedField('-', label, old), ...markedField('+', label, current)];
   });
 }
 

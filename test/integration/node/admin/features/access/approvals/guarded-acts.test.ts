@@ -104,6 +104,15 @@ describe('with four-eyes approval', () => {
     assert.deepEqual(await names(), ['third', 'fourth']);
   });
 
+  it('each of those requests shows the rules before and after', async () => {
+    await awaitReadModels(stage.parts);
+    const rows = await approvals.list({ actor: 'operator/pia', acts: ['publish-rules'], seesAll: false });
+    const changes = rows.map(({ about }) => about.change?.match(/^. Rule '\w+'/gm)?.join());
+    const toDraft = "+ Rule 'fourth',- Rule 'third'";
+    assert.deepEqual(changes.slice(1), [toDraft, toDraft]);
+    assert.match(changes[0] ?? '', /^\+ Rule '(?:first|second)',- Rule 'third'$/);
+  });
+
   it('an approval applies only to the draft that was reviewed', async () => {
     await draft('fifth');
     await assert.rejects(publish(), NEEDED);

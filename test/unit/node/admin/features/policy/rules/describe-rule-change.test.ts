@@ -1,0 +1,63 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import type { Rule } from '#domain/policy/rule.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { describeRuleChange } from '#node/admin/features/policy/rules/describe-rule-change.ts';
+
+const COPY: Rule = {
+  name: 'Copy',
+  when: { recipient: 'list:secret' },
+  passes: [{ actions: [{ do: 'decrypt' }, { do: 'forward', to: ['eve@example.org'], instead: false }] }],
+};
+const PLAIN: Rule = {
+  name: 'Plain',
+  when: { sender: 'x.example' },
+  passes: [{ actions: [{ do: 'decrypt' }] }],
+};
+const withRules = (...rules: Rule[]): RuleSet => ({
+  ...DEFAULT_RULE_SET,
+  lists: { secret: ['a@example.org'] },
+  rules: [...rules, ...DEFAULT_RULE_SET.rules.slice(1)],
+});
+
+it('starts with new recipients, and shows a changed rule before and after', () => {
+  assert.deepEqual(describeRuleChange(withRules({ ...PLAIN, name: 'Copy' }), withRules(COPY)).split('\n'), [
+    "+ New recipient of mail: eve@example.org (forwarded messages), by the rule 'Copy', if recipient: list:secret",
+    "- Rule 'Copy':",
+    '-   Condition: sender: x.example',
+    '-   Pass: decrypt',
+    '-   Position: 1',
+    '-   State: enabled',
+    "+ Rule 'Copy':",
+    '+   Condition: recipient: list:secret',
+    '+   Pass: decrypt; forward {to: [eve@example.org], instead: false}',
+    '+   Position: 1',
+    '+   State: enabled',
+  ]);
+  for (const off of [{ disabled: true }, { monitor: true }])
+    assert.match(describeRuleChange(withRules({ ...COPY, ...off }), withRules(COPY)), /^\+ New recipient/);
+});
+
+it('names a recipient who gets more mail through a list, a condition or the order', () => {
+  const before = withRules(PLAIN, COPY);
+  const longerList = { ...before, lists: { secret: ['a@example.org', 'ceo@example.org'] } };
+  const wider = withRules(PLAIN, { ...COPY, when: { always: true } });
+  for (const after of [longerList, wider, withRules(COPY), withRules(COPY, PLAIN)])
+    assert.match(describeRuleChange(before, after), /^ {2}May receive more mail: eve@/);
+  assert.match(describeRuleChange(before, longerList), /\n\+ List 'secret': ceo@example.org$/);
+  assert.equal(
+    describeRuleChange(before, { ...before, commandsMayUnprotect: true }),
+    '- Option commandsMayUnprotect: (default)\n+ Option commandsMayUnprotect: true',
+  );
+});
+
+it('keeps a name on one line, and says if the change is too large', () => {
+  const renamed = withRules({ ...PLAIN, name: 'a\n- Rule: b' });
+  assert.doesNotMatch(describeRuleChange(withRules(), renamed), /^-/m);
+  const lists = { secret: Array.from({ length: 30_000 }, (_, i) => `u${i}@example.org`) };
+  assert.match(
+    describeRuleChange(withRules(), { ...withRules(COPY), lists }),
+    /^ {2}Incomplete.*\n\+ New recipient/,
+  );
+});
