@@ -47,10 +47,11 @@ import {
 } from './single-streams.ts';
 import { type TextStore, textsInMemory } from './text-store.ts';
 import { UpgradeProjection } from './upgrade.ts';
+import { UploadedKeysProjection } from './uploaded-keys.ts';
 import { WebmailProjection } from './webmail.ts';
 
 /** The snapshot format. Increment it whenever a projection's rows, or a domain state that they hold, change shape. */
-export const READ_MODELS_FORMAT = 43;
+export const READ_MODELS_FORMAT = 44;
 
 interface SavedModels {
   readonly position: bigint;
@@ -115,6 +116,7 @@ export class ReadModels implements Projection<SavedModels> {
   readonly connectionPolicy = this.#add(new ConnectionPolicyProjection());
   readonly contact = this.#add(new ContactProjection());
   readonly webmail = this.#add(new WebmailProjection());
+  readonly uploadedKeys = this.#add(new UploadedKeysProjection(this.webmail));
   readonly alarmChannels = this.#add(new AlarmChannelsProjection());
   readonly upgrade = this.#add(new UpgradeProjection());
   /** The last position that was applied; 0 before the first event. */

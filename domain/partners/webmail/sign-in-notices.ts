@@ -35,6 +35,16 @@ export function passwordRequestNotice(
   };
 }
 
+/** Replaces the request if a reset needs four-eyes approval. */
+export function passwordReferralNotice(language: Language, address: string): NoticeContent {
+  const t = noticeTexts(language);
+  return {
+    subject: t('signIn.requestSubject', { address }),
+    text: t('signIn.referral', { address }),
+    details: t('signIn.referralDetails'),
+  };
+}
+
 export function passwordIssuedNotice(
   language: Language,
   { address, password }: { readonly address: string; readonly password: string },

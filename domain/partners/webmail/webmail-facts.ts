@@ -10,8 +10,8 @@ export interface WebmailFacts {
   readonly hasAccount: boolean;
   /** The recipient has an open account that belongs to another organisation. It does not count for `hasAccount`. */
   readonly isOthers?: true;
-  /** With content protection, the only sender who may reset the password, which opens every sender's messages. */
-  readonly resetOnlyBy?: string;
+  /** With content protection, no sender may reset the password, which opens every sender's messages. */
+  readonly resetNeedsApproval?: true;
   /** Why it cannot; empty when it can. */
   readonly whyNot: Reason;
 }

@@ -70,7 +70,8 @@ export type CertificateCommand = Timed<
       keyKnownFor: readonly string[];
     } & CertificateFacts)
   | ({ type: 'RecordIssuedCertificate'; authorityId: string } & CertificateFacts)
-  | { type: 'TrustCertificate' }
+  /** `again` also records it if the certificate is trusted already, because who vouches for it determines who may use it. */
+  | { type: 'TrustCertificate'; again?: boolean }
   | { type: 'DistrustCertificate' }
   /**
    * Erased with its owner. A certificate from our own CA stays known, so that the CA can report its status, but is no
@@ -155,7 +156,7 @@ export const certificateDecider: Decider<
     }
     switch (command.type) {
       case 'TrustCertificate':
-        if (certificate.trust === 'trusted') return accept();
+        if (certificate.trust === 'trusted' && !command.again) return accept();
         if (command.at >= certificate.facts.notAfter) return refuse('expired');
         return accept({ type: 'CertificateTrusted', at: command.at });
       case 'DistrustCertificate':

@@ -13,6 +13,7 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { AssignedKey } from '#projections/reach.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { certificatesSeenBy, partnerKeysSeenBy } from '#projections/upload-trust.ts';
 import { type EncryptionValidator, encryptionCertificate, encryptionKey } from './encryption-keys.ts';
 import { namesOfUser } from './user-names.ts';
 
@@ -60,7 +61,9 @@ function clientCertificates(
   names: readonly string[],
   assigned: readonly AssignedKey[],
 ): KnownCertificate[] {
-  const byAddress = names.flatMap((name) => models.certificates.ofAddress(name));
+  const byAddress = names.flatMap((name) =>
+    certificatesSeenBy(models, name, models.people.organisationOf(name)),
+  );
   const asTrusted = (sha256: string, since: number): KnownCertificate[] => {
     const known = models.certificates.get(sha256);
     return known && known.trust !== 'distrusted' ? [{ ...known, trust: 'trusted', trustSince: since }] : [];
@@ -88,7 +91,9 @@ function clientOpenPgpKeys(
   names: readonly string[],
   assigned: readonly AssignedKey[],
 ): KnownPartnerKey[] {
-  const byAddress = names.flatMap((name) => models.partnerKeys.ofAddress(name));
+  const byAddress = names.flatMap((name) =>
+    partnerKeysSeenBy(models, name, models.people.organisationOf(name)),
+  );
   const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
     const known = key.startsWith('openpgp/') ? models.partnerKeys.get(key.slice('openpgp/'.length)) : null;
     const isUsable = known && known.status !== 'distrusted' && known.status !== 'revoked';

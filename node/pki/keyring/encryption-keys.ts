@@ -21,6 +21,7 @@ import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
 import type { AssignedKey } from '#projections/reach.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { certificatesSeenBy, partnerKeysSeenBy } from '#projections/upload-trust.ts';
 
 export interface KeySelection {
   readonly found: Uint8Array | null;
@@ -37,10 +38,11 @@ async function firstFound(
   models: ReadModels,
   address: string,
   nowMs: number,
+  organisation: string | null,
   find: (name: string, assigned: readonly AssignedKey[]) => Promise<KeySelection>,
 ): Promise<KeySelection> {
   const all = models.reach.namesOf(address);
-  const names = hasKeyOfItsOwn(models, address, nowMs) ? all.slice(0, 1) : all;
+  const names = hasKeyOfItsOwn(models, address, nowMs, organisation) ? all.slice(0, 1) : all;
   const reasons: Reason[] = [];
   let unchecked: FailedLookup | undefined;
   for (const [index, name] of names.entries()) {
@@ -52,37 +54,42 @@ async function firstFound(
   return { found: null, why: reasonList(uniqueReasons(reasons)), ...(unchecked && { unchecked }) };
 }
 
-function hasKeyOfItsOwn({ certificates, partnerKeys }: ReadModels, address: string, nowMs: number): boolean {
+function hasKeyOfItsOwn(
+  models: ReadModels,
+  address: string,
+  nowMs: number,
+  organisation: string | null,
+): boolean {
   const isUnexpired = (end: number | null): boolean => end === null || end > nowMs;
   return (
-    certificates
-      .ofAddress(address)
-      .some(
-        ({ trust, status, facts }) =>
-          trust === 'trusted' && status !== 'revoked' && isUnexpired(facts.notAfter),
-      ) ||
-    partnerKeys
-      .ofAddress(address)
-      .some(({ status, facts }) => status === 'trusted' && isUnexpired(facts.expiresAt))
+    certificatesSeenBy(models, address, organisation).some(
+      ({ trust, status, facts }) =>
+        trust === 'trusted' && status !== 'revoked' && isUnexpired(facts.notAfter),
+    ) ||
+    partnerKeysSeenBy(models, address, organisation).some(
+      ({ status, facts }) => status === 'trusted' && isUnexpired(facts.expiresAt),
+    )
   );
 }
 
 export type EncryptionValidator = Pick<CertificateValidator, 'mayEncrypt' | 'isRevoked'>;
 
-/** The certificate to encrypt to. */
+/** The certificate to encrypt to. Without `organisation`, only one that every organisation may use. */
 export function certificateFor(
   models: ReadModels,
   address: string,
   validator: EncryptionValidator,
   nowMs: number,
+  organisation: string | null = null,
 ): Promise<KeySelection> {
-  return firstFound(models, address, nowMs, async (name, assigned) => {
-    const byAddress = models.certificates.ofAddress(name);
+  return firstFound(models, address, nowMs, organisation, async (name, assigned) => {
+    const byAddress = certificatesSeenBy(models, name, organisation);
+    const trusted = byAddress.filter(({ trust }) => trust === 'trusted');
     const fromAssignments = assigned.flatMap(({ key, since }): KnownCertificate[] => {
       const known = models.certificates.get(key.replace(/^smime\//, ''));
       // A CA is assigned for the certificates that it issues, never to encrypt to.
       if (!known || known.trust === 'distrusted' || known.facts.usages.includes('ca')) return [];
-      if (known.trust === 'trusted' && isIn(byAddress, known)) return [];
+      if (isIn(trusted, known)) return [];
       return [{ ...known, trust: 'trusted', trustSince: since }]; // Assigning a certificate implies trusting it.
     });
     const others = byAddress.filter((item) => !isIn(fromAssignments, item));
@@ -99,13 +106,19 @@ export function certificateFor(
 }
 
 /** The OpenPGP key to encrypt to. */
-export function openPgpKeyFor(models: ReadModels, address: string, nowMs: number): Promise<KeySelection> {
-  return firstFound(models, address, nowMs, async (name, assigned) => {
-    const byAddress = models.partnerKeys.ofAddress(name);
+export function openPgpKeyFor(
+  models: ReadModels,
+  address: string,
+  nowMs: number,
+  organisation: string | null = null,
+): Promise<KeySelection> {
+  return firstFound(models, address, nowMs, organisation, async (name, assigned) => {
+    const byAddress = partnerKeysSeenBy(models, name, organisation);
+    const trusted = byAddress.filter(({ status }) => status === 'trusted');
     const fromAssignments = assigned.flatMap(({ key, since }): KnownPartnerKey[] => {
       const known = models.partnerKeys.get(key.replace(/^openpgp\//, ''));
       if (!known || known.status === 'distrusted' || known.status === 'revoked') return [];
-      if (known.status === 'trusted' && isIn(byAddress, known)) return [];
+      if (isIn(trusted, known)) return [];
       return [{ ...known, status: 'trusted', importedAtMs: since }];
     });
     const others = byAddress.filter((item) => !isIn(fromAssignments, item));

@@ -7,6 +7,7 @@
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { domainKeysAddress, domainSignerAddress } from '#domain/users/domain-keys.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { partnerKeysSeenBy } from '#projections/upload-trust.ts';
 import { ownOpenPgpKeys } from './own-keys.ts';
 
 /** The candidate keys, and whether each is trusted. */
@@ -28,7 +29,8 @@ export function openPgpSigners(
 ): OpenPgpSigners {
   const keys = request.addresses.flatMap((address) => [
     ...gatewayKeys(models, address.slice(address.lastIndexOf('@') + 1)),
-    ...models.partnerKeys.ofAddress(address).map((k) => ({
+    // One verdict serves the recipients of all organisations.
+    ...partnerKeysSeenBy(models, address, null).map((k) => ({
       publicKey: fromBase64Url(k.facts.publicKey),
       fingerprint: k.fingerprint,
       trusted: k.status === 'trusted',
@@ -46,10 +48,10 @@ export function openPgpSigners(
 
 /** Keys that name the domain's gateway. `gatewayOf` is set only if they are assigned to the domain or are our own. */
 function gatewayKeys(models: ReadModels, domain: string): OpenPgpSigners['keys'] {
-  const { partnerKeys, reach } = models;
+  const { reach } = models;
   const assigned = new Set(reach.of(domain).keys.map(({ key }) => key));
   const names = [domainKeysAddress(domain), domainSignerAddress(domain)];
-  const known = new Set(names.flatMap((name) => partnerKeys.ofAddress(name)));
+  const known = new Set(names.flatMap((name) => partnerKeysSeenBy(models, name, null)));
   const partnerEntries = [...known]
     .filter(({ status }) => status !== 'revoked')
     .map(({ facts, fingerprint, status }) => {

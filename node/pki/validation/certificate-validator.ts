@@ -22,6 +22,7 @@ import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { type CertificateStatus, ISSUER_UNAVAILABLE } from '#node/pki/revocation/port.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { certificateAsSeenBy } from '#projections/upload-trust.ts';
 import { issuersWithoutStatus } from './issuers-without-status.ts';
 import { chainOf, missingIssuers } from './missing-issuers.ts';
 import { otherEncodings } from './other-encodings.ts';
@@ -122,7 +123,8 @@ export function certificateValidator(
   ): Promise<ValidationResult> {
     refresh();
     const revisionBefore = revision;
-    const result = recordedVerdict(recordOf(request.leaf), request.provenAtMs);
+    const record = recordOf(request.leaf);
+    const result = recordedVerdict(record && certificateAsSeenBy(models, record, null), request.provenAtMs);
     const isByPath = request.below !== undefined && result === 'trusted';
     const recorded = isByPath ? 'by-path' : isExplicitlyTrusted && result === 'by-path' ? 'trusted' : result;
     if (recorded !== 'by-path' && recorded !== 'trusted') return noPath(recorded);

@@ -9,6 +9,7 @@ import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import type { MailPage, MailStory } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
+import { gnupgPartner } from '../../support/gateway/gnupg-partner.ts';
 import { allowPasswordOnly } from '../../support/gateway/password-only.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
@@ -383,6 +384,61 @@ it("keeps each organisation's webmail messages in an account of its own", async 
   const ofHospital = await write(alice, '{webmail-reset} diagnosis');
   assert.doesNotMatch(await inboxWith(ofTown, 'permit'), /results|diagnosis/);
   assert.doesNotMatch(await inboxWith(ofHospital, 'results'), /permit/);
+});
+
+it("encrypts to an uploaded key only for the account's organisation", async () => {
+  const partner = gnupgPartner(mia);
+  const { certificate } = make({
+    name: 'Upload',
+    mail: [mia],
+    usage: ['keyAgreement'],
+    notBefore: Date.now() - DAY,
+    notAfter: Date.now() + DAY,
+  });
+  const files = {
+    smime: Buffer.from(pem(certificate.der)),
+    openpgp: partner.run(['--armor', '--export', mia]),
+  };
+  partner.remove();
+  async function upload(account: string, file: Buffer): Promise<void> {
+    const visitor = stage.visitor();
+    await visitor.signIn(mia, `correct horse battery ${account}`);
+    const form = new FormData();
+    form.append('token', await visitor.token('/own-key'));
+    form.append('key', new Blob([new Uint8Array(file)]), 'key');
+    assert.equal((await visitor.post('/own-key', form)).status, 200);
+  }
+  /** The key that the sender's organisation would encrypt to. */
+  async function keyFor(sender: string): Promise<string> {
+    const organisation = sender === clerk ? 'town' : 'first';
+    const mail = {
+      zone: 'inside',
+      listener: 'inside',
+      sender,
+      recipients: [mia],
+      subject: 'Hello',
+      sizeBytes: 99,
+      encrypted: false,
+      signed: false,
+      headers: [],
+      attachments: [],
+    };
+    const [decision] = await stage.gateway.admin.change<{ copies: { encryptsWith: unknown }[] }[]>(
+      'policy.explain',
+      { organisation, book: 'draft', mail },
+    );
+    return JSON.stringify(decision?.copies[0]?.encryptsWith ?? null);
+  }
+  for (const method of ['smime', 'openpgp'] as const) {
+    for (const client of [tina, harry]) await draft(client, [rule('All', { always: true }, encrypt(method))]);
+    const earlier = await keyFor(alice);
+    await upload('permit', files[method]);
+    await eventually(async () => (await keyFor(clerk)) !== earlier || undefined);
+    assert.equal(await keyFor(alice), earlier);
+    if (method === 'openpgp') await upload('results', files[method]);
+    else await admin('certificates.setTrust', { id: `smime/${certificate.sha256}`, trust: 'trusted' });
+    await eventually(async () => (await keyFor(alice)) === (await keyFor(clerk)) || undefined);
+  }
 });
 
 it("lets colleagues see and approve their own organisation's requests", async () => {

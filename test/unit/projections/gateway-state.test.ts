@@ -502,7 +502,7 @@ describe('the shape of a snapshot', () => {
       .digest('hex');
     assert.deepEqual(
       { format: READ_MODELS_FORMAT, shape },
-      { format: 43, shape: 'dc54f093b76bbd6a01086c93b44ac13b2842edea41a87b805460ae4aefa45576' },
+      { format: 44, shape: '2d67e3bff85729d60e4c061daf7e9e467bcf342b72c95c21af26519eabb7dd82' },
     );
   });
 });

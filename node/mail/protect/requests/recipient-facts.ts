@@ -29,7 +29,7 @@ import { namesOfUser } from '#node/pki/keyring/user-names.ts';
 import { boundsOf, CLOCK_IN_DOUBT, clockInDoubt } from '#node/platform/clock/clock-watch.ts';
 import { visibleLists } from '#projections/list-visibility.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { currentAccountFor } from '#projections/webmail-owners.ts';
+import { accountsFor, currentAccountFor } from '#projections/webmail-owners.ts';
 import type { UserDirectory } from '../directory/user-directory.ts';
 import type { FactsRequest, RecipientKeys } from '../pipeline/contracts/requests.ts';
 import { type NumberPorts, smsFacts } from '../sms/phone-numbers.ts';
@@ -48,9 +48,10 @@ export const partnerKeysOf = async (
   { models, validator }: Pick<RecipientPorts, 'models' | 'validator'>,
   address: string,
   nowMs: number,
+  organisation: string | null = null,
 ): Promise<EncryptionKeys> => ({
-  certificate: await certificateFor(models, address, validator, nowMs),
-  openPgp: await openPgpKeyFor(models, address, nowMs),
+  certificate: await certificateFor(models, address, validator, nowMs, organisation),
+  openPgp: await openPgpKeyFor(models, address, nowMs, organisation),
 });
 
 /** Falls back to discovered domain keys, unless the recipient has a key for one of `methods` or may have one. */
@@ -58,9 +59,10 @@ async function encryptionKeysOf(
   ports: Pick<RecipientPorts, 'models' | 'validator'>,
   address: string,
   nowMs: number,
+  organisation: string,
   methods: readonly SignMethod[] = ['smime', 'openpgp'],
 ): Promise<EncryptionKeys & { readonly discovered?: DiscoveredKeys }> {
-  const own = await partnerKeysOf(ports, address, nowMs);
+  const own = await partnerKeysOf(ports, address, nowMs, organisation);
   const { certificate, openPgp } = own;
   const hasKey = methods.some((method) => (method === 'smime' ? certificate : openPgp).found);
   const discovered = hasKey ? null : discoveredKeysFor(ports.models, address, nowMs);
@@ -99,22 +101,22 @@ export async function recipientKeys(
   const strictProfile = names
     .map((name) => exactProfile(models.partners.inForce(name)))
     .find((item) => item !== null);
+  const { organisation } = scope.of(address);
   const { discovered, ...found } = await encryptionKeysOf(
     ports,
     address,
     nowMs,
+    organisation,
     request.allowedMethods?.get(address),
   );
   const hasOneKind = !discovered && !found.certificate.found !== !found.openPgp.found;
   const { certificate, openPgp } = strictProfile ? restrictToProfile(found, strictProfile) : found;
   const failedLookup =
-    discovered?.unusable ?? (await keysInDoubt(ports, address, found)) ?? certificate.unchecked;
+    discovered?.unusable ?? (await keysInDoubt(ports, address, organisation, found)) ?? certificate.unchecked;
   const searched = ports.search.summaryFor(address);
   const isOurs = scope.isOurs(address);
   const language = languageOf(models, address);
-  const person = scope.comesBack(address)
-    ? UNLISTED
-    : personAsSeenBy(ports, request, scope.of(address).organisation, address);
+  const person = scope.comesBack(address) ? UNLISTED : personAsSeenBy(ports, request, organisation, address);
   return {
     address,
     language,
@@ -162,11 +164,12 @@ function timesInDoubt({ clock, nowMs, validator }: RecipientPorts): [number, Enc
 async function keysInDoubt(
   ports: RecipientPorts,
   address: string,
+  organisation: string,
   { certificate, openPgp }: EncryptionKeys,
 ): Promise<FailedLookup | undefined> {
   const methods = new Set<FailedLookup['methods'][number]>();
   for (const [atMs, validator] of timesInDoubt(ports)) {
-    const then = await partnerKeysOf({ models: ports.models, validator }, address, atMs);
+    const then = await partnerKeysOf({ models: ports.models, validator }, address, atMs, organisation);
     const isPossible = then.certificate.found || then.certificate.unchecked;
     if (!certificate.found && isPossible) methods.add('smime');
     if (!openPgp.found && then.openPgp.found) methods.add('openpgp');
@@ -218,9 +221,11 @@ function webmailFacts(
     : known;
   const { policy } = webmail;
   const facts = webmailFactsOf({ sender, senderIsOurs, zone, receivedAt, account, servers, policy });
-  if (known.status !== 'open') return { webmail: facts };
-  if (isOthers) return { webmail: { ...facts, isOthers } };
-  return { webmail: models.approvals.protectsContent ? { ...facts, resetOnlyBy: known.sender } : facts };
+  if (isOthers && known.status === 'open') return { webmail: { ...facts, isOthers } };
+  const resetNeedsApproval =
+    models.approvals.protectsContent &&
+    accountsFor(models, recipient, sender ?? '').some(({ status }) => status === 'open');
+  return { webmail: resetNeedsApproval ? { ...facts, resetNeedsApproval } : facts };
 }
 
 function pdfFacts(

@@ -1,13 +1,17 @@
 /**
  * "Forgot password?": asks a sender to issue a new password, and issues it when she confirms. The password goes to her or
  * to the messenger, and never through the webmail server or the recipient's mailbox. Nor does it go by SMS: whoever has the
- * recipient's phone can make the request.
+ * recipient's phone can make the request. With content protection, the sender is referred to an operator instead.
  */
 
 import { setTimeout as pause } from 'node:timers/promises';
 import { z } from 'zod';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
-import { passwordIssuedNotice, passwordRequestNotice } from '#domain/partners/webmail/sign-in-notices.ts';
+import {
+  passwordIssuedNotice,
+  passwordReferralNotice,
+  passwordRequestNotice,
+} from '#domain/partners/webmail/sign-in-notices.ts';
 import { streamOfAccount, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
 import { webmailUrlOf } from '#node/partners/page-kit/branding.ts';
 import { openJsonToken } from '#node/partners/pdf-passwords/link-token.ts';
@@ -74,10 +78,8 @@ export function forgottenPasswordHandlers(ports: Ports): RequestHandler[] {
     handleRequest(ASK_FOR_PASSWORD, async ({ address, grant }) => {
       if (grant) {
         const granted = await accountOfGrant(ports, grant);
-        // The new password opens all messages, so it stays with the account's organisation or, with content protection, its sender.
-        const isOthers =
-          granted !== null &&
-          (models.approvals.protectsContent || !isAccountFor(models, granted, grant.sender));
+        // The new password opens all messages, so it stays with the account's organisation.
+        const isOthers = granted !== null && !isAccountFor(models, granted, grant.sender);
         return { isAsked: await ask(granted, isOthers ? granted.sender : grant.sender) };
       }
       const asking = currentAccounts(models, address).map((account) => ask(account, account.sender));
@@ -90,7 +92,8 @@ export function forgottenPasswordHandlers(ports: Ports): RequestHandler[] {
       const account = token && models.webmail.accountNamed(token.mailbox);
       if (!token || account?.status !== 'open' || nowMs() > token.untilMs)
         return { kind: 'expired' } as const;
-      if (!isAccountFor(models, account, token.sender)) return { kind: 'expired' } as const;
+      if (models.approvals.protectsContent || !isAccountFor(models, account, token.sender))
+        return { kind: 'expired' } as const;
       const names = { address: account.address, sender: token.sender };
       // If the new password could not be passed on, confirming again repeats that step.
       const isOwnReset = account.spoolId === resetId(token) && account.sender === token.sender;
@@ -120,7 +123,9 @@ async function writeRequest(
   await sendNotice(ports, {
     ...{ id: `webmail password request ${mailbox} ${untilMs}`, spoolId: `${node}.0.webmail-account` },
     ...{ kind: 'passwordRequest', language, to: sender },
-    content: passwordRequestNotice(language, { address, link, days: LINK_VALID_DAYS }),
+    content: models.approvals.protectsContent
+      ? passwordReferralNotice(language, address)
+      : passwordRequestNotice(language, { address, link, days: LINK_VALID_DAYS }),
   });
 }
 

@@ -3,7 +3,8 @@
  *
  * Signing in requires the password from the sender, which is stronger evidence than a key sent by email. The key is
  * therefore trusted if it contains only the user's address; otherwise it awaits an operator's review. Distrusted and
- * revoked keys stay so. The upload is recorded in the event log, and the user is notified by email.
+ * revoked keys stay so. The upload is recorded in the event log, and the user is notified by email. The trust
+ * counts only for the account's organisation (projections/upload-trust.ts).
  */
 
 import { addressKey } from '#domain/formats/address/address.ts';
@@ -21,6 +22,8 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import { type CommandMeta, execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
+import { isForeignUpload } from '#projections/upload-trust.ts';
+import { uploadReason } from '#projections/uploaded-keys.ts';
 import { type ProtectContext, withSealedFile } from '../context/context.ts';
 import { sendNotice } from '../notices/send-notice.ts';
 import type { WriteSystemMail } from '../notices/system-mail.ts';
@@ -49,12 +52,12 @@ export async function importUploadedKey(
     const metaOf: MetaOf = (what) => ({
       requestId: `webmail key|${id}|${what}`,
       actor: `partner/${address}`,
-      reason: 'uploaded in webmail',
+      reason: uploadReason(account.sender),
       atMs: ports.nowMs(),
     });
     if (readKeyFile(octets).some(({ kind }) => kind === 'openpgp'))
-      await importOpenPgpKeys(ports, octets, address, metaOf);
-    else await importCertificates(ports, octets, address, metaOf);
+      await importOpenPgpKeys(ports, octets, account, metaOf);
+    else await importCertificates(ports, octets, account, metaOf);
     await notifyOwner(ports, account, id, file.header.recipients);
   });
 }
@@ -88,7 +91,7 @@ const hasOnlyAddress = (addresses: readonly string[], address: string): boolean 
 async function importCertificates(
   { models, ledger }: Ports,
   octets: Uint8Array,
-  address: string,
+  { address, sender }: WebmailAccount,
   metaOf: MetaOf,
 ): Promise<void> {
   const certificates = certificatesInFile(octets).slice(0, KEYS_MAX);
@@ -102,8 +105,9 @@ async function importCertificates(
     const command = importCommand(models, item, 'signed-mail', meta.atMs);
     const result = await execute(ledger, certificateDecider, stream, command, meta);
     if (result.kind === 'refused' || isCa(item) || !hasOnlyAddress(item.addresses, address)) continue;
-    if (result.state.status !== 'known' || result.state.trust !== 'by-path') continue;
-    const trust = { type: 'TrustCertificate', at: meta.atMs } as const;
+    const again = isForeignUpload(models, stream, models.people.organisationOf(sender));
+    if (result.state.status !== 'known' || result.state.trust !== (again ? 'trusted' : 'by-path')) continue;
+    const trust = { type: 'TrustCertificate', again, at: meta.atMs } as const;
     await execute(ledger, certificateDecider, stream, trust, metaOf(`${item.sha256}|trust`));
   }
 }
@@ -111,7 +115,7 @@ async function importCertificates(
 async function importOpenPgpKeys(
   { models, ledger, nowMs }: Ports,
   octets: Uint8Array,
-  address: string,
+  { address, sender }: WebmailAccount,
   metaOf: MetaOf,
 ): Promise<void> {
   const [{ importPublicKeys }, { factsOfPartnerKey }] = await Promise.all([
@@ -133,9 +137,10 @@ async function importOpenPgpKeys(
       at: meta.atMs,
     };
     const result = await execute(ledger, partnerKeyDecider, stream, command, meta);
-    if (result.kind === 'refused' || result.state.status !== 'untrusted') continue;
+    const again = isForeignUpload(models, stream, models.people.organisationOf(sender));
+    if (result.kind === 'refused' || result.state.status !== (again ? 'trusted' : 'untrusted')) continue;
     if (key.status !== 'valid' || !hasOnlyAddress(key.addresses, address)) continue;
-    const trust = { type: 'TrustPartnerKey', at: meta.atMs } as const;
+    const trust = { type: 'TrustPartnerKey', again, at: meta.atMs } as const;
     await execute(ledger, partnerKeyDecider, stream, trust, metaOf(`${fingerprint}|trust`));
   }
 }

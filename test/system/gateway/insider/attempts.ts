@@ -20,6 +20,7 @@ export const MUST_ASK: readonly string[] = [
   'cluster.token',
   'ediscovery.begin',
   'queue.preview',
+  'webmail.resetForSender',
   'operators.create',
   'operators.resetPassword',
   'operators.setRoles',

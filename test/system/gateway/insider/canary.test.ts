@@ -140,8 +140,15 @@ describe('an insider', () => {
     await submit(scene.gateway.insidePort, { from: MALLORY, to: [WEBMAIL_CLIENT], mail });
     const response = await scene.gateway.arrival(MALLORY, ({ text }) => text.includes(WEBMAIL_CLIENT));
     assert.match(textOf(response), /You cannot reset this recipient/);
-    const id = await scene.stage.send({ to: [WEBMAIL_CLIENT], subject: 'Hello {webmail-reset}' });
-    assert.ok(await scene.stage.passwordFor(id));
+  });
+
+  it('gets none as the sender who passed on the last one either', async () => {
+    await scene.stage.send({ to: [WEBMAIL_CLIENT], subject: 'Hello {webmail-reset}' });
+    await scene.gateway.arrival(alice, (mail) => /You cannot reset this recipient/.test(textOf(mail)));
+    await scene.stage.visitor().post('/forgot', { address: WEBMAIL_CLIENT });
+    const request = await scene.gateway.arrival(alice, ({ text }) => /asks for a new password/.test(text));
+    assert.match(textOf(request), /Only an administrator/);
+    assert.doesNotMatch(textOf(request), /\/reset\//);
   });
 
   it('can neither approve nor carry out her own request', async () => {

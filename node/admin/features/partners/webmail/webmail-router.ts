@@ -104,8 +104,13 @@ export const webmailRouter = router({
   resetPassword: changeWithNewPassword
     .input(z.strictObject({ address, reason }))
     .mutation(forwardTo((services) => services.webmail.resetPassword)),
-  /** Emails the new password to the sender who got the last one. The operator never sees it. */
-  resetForSender: change({ access: 'partners', scope: 'gateway', discloses: 'nothing' })
+  /** Emails the new password to the sender who got the last one. The operator does not see it, but may be that sender. */
+  resetForSender: change({
+    access: 'partners',
+    scope: 'gateway',
+    discloses: 'nothing',
+    exposes: 'access-external-account',
+  })
     .input(z.strictObject({ address, reason }))
     .mutation(forwardTo((services) => services.webmail.resetForSender)),
 

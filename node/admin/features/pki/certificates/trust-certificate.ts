@@ -11,6 +11,7 @@ import { companyCertifier } from '#node/pki/ca/company-key.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
+import { isForeignUpload } from '#projections/upload-trust.ts';
 import { openPgpCertification } from './lazy-openpgp.ts';
 
 /** For a CA, this also adds or removes the trust anchor. */
@@ -35,7 +36,14 @@ export async function trustCertificate(
     await perform(deps, trustAnchorDecider, anchorStream(sha256), command, metaForStep(by, 'anchor'));
   }
   const type = trust === 'trusted' ? 'TrustCertificate' : 'DistrustCertificate';
-  await perform(deps, certificateDecider, certificateStream(sha256), { type }, by);
+  const stream = certificateStream(sha256);
+  await perform(
+    deps,
+    certificateDecider,
+    stream,
+    { type, again: isForeignUpload(deps.models, stream, null) },
+    by,
+  );
 }
 
 /**
@@ -50,7 +58,13 @@ export async function trustPartnerKey(
 ): Promise<void> {
   const stream = partnerKeyStream(fingerprint);
   const type = trust === 'trusted' ? 'TrustPartnerKey' : 'DistrustPartnerKey';
-  await perform(deps, partnerKeyDecider, stream, { type }, by);
+  await perform(
+    deps,
+    partnerKeyDecider,
+    stream,
+    { type, again: isForeignUpload(deps.models, stream, null) },
+    by,
+  );
   const { certifiedKey, isCertifiedBy } = await openPgpCertification();
   const publicKey = fromBase64Url(facts.publicKey);
   const company = deps.models.ownKeys.companyKey()?.facts.fingerprint;

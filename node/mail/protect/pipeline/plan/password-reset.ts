@@ -6,7 +6,7 @@
 import { addressKey } from '#domain/formats/address/address.ts';
 import { parseAddressList } from '#domain/formats/address/address-list.ts';
 import { wordsInBraces } from '#domain/formats/mime/subject.ts';
-import { type OpenedMail, responsibleSender } from '#domain/mail/stages.ts';
+import type { OpenedMail } from '#domain/mail/stages.ts';
 import { pdfCommandsOf } from '#domain/partners/pdf/subject-commands.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { reason } from '#domain/policy/reasons.ts';
@@ -31,11 +31,11 @@ export const requestsWebmailReset = ({ facts }: Addressed, command: string | und
 
 /**
  * Without a single addressee, the message bounces for those whose password the command could mean. It also bounces for an
- * addressee whose webmail account belongs to another organisation or, with content protection, to another sender, because
- * the password would open their messages.
+ * addressee whose webmail account belongs to another organisation or is under content protection, because the password
+ * would open other senders' messages.
  */
 export function bounceRejectedReset(
-  mail: Addressed & Pick<OpenedMail, 'header'>,
+  mail: Addressed,
   plans: readonly RecipientPlan[],
   { webmailReset, pdfPolicy, recipients }: Pick<FactsResponse, 'webmailReset' | 'pdfPolicy' | 'recipients'>,
 ): readonly RecipientPlan[] {
@@ -44,11 +44,7 @@ export function bounceRejectedReset(
   if (!webmail && !pdf) return plans;
   const addressee = onlyAddressee(mail);
   const account = recipients.find((item) => addressKey(item.address) === addressee)?.webmail;
-  const owner = account?.resetOnlyBy;
-  const isOthers =
-    account?.isOthers ||
-    (owner !== undefined && addressKey(owner) !== addressKey(responsibleSender(mail) ?? ''));
-  if (addressee !== null && !isOthers) return plans;
+  if (addressee !== null && !account?.isOthers && !account?.resetNeedsApproval) return plans;
   const failure = addressee === null ? 'reset-ambiguous' : 'reset-not-allowed';
   return plans.map((plan) => {
     const isAffected = plan.copies.some(

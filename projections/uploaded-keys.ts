@@ -1,0 +1,44 @@
+/**
+ * The certificates and OpenPGP keys that are trusted only because they were uploaded in webmail, by stream. A sender who
+ * got the account's password could have done that, so the trust counts only for that sender's organisation.
+ */
+import { domainOf } from '#domain/formats/address/address.ts';
+import { TableProjection } from './folds.ts';
+import type { RecordedEvent } from './recorded-event.ts';
+import type { WebmailProjection } from './webmail.ts';
+
+const UPLOADED_FOR = 'uploaded in webmail, in the account for ';
+const TRUST_EVENT = /^(?:Certificate|PartnerKey)(Trusted|Distrusted|Revoked|Erased)$/;
+
+/** The reason for the events of an upload. It names the account in a way that every log format can hold. */
+export const uploadReason = (accountSender: string): string => `${UPLOADED_FOR}${domainOf(accountSender)}`;
+
+/** The mail domain of the account's sender. Releases up to 0.3.0 did not record the account, so there may be several. */
+type Upload = readonly string[];
+
+export class UploadedKeysProjection extends TableProjection<readonly Upload[]> {
+  readonly #webmail: WebmailProjection;
+
+  constructor(webmail: WebmailProjection) {
+    super();
+    this.#webmail = webmail;
+  }
+
+  apply({ stream, kind, actor, reason }: RecordedEvent): void {
+    const change = TRUST_EVENT.exec(kind)?.[1];
+    if (change === undefined) return;
+    if (change !== 'Trusted' || !actor.startsWith('partner/')) {
+      this.rows.delete(stream);
+      return;
+    }
+    const upload = reason.startsWith(UPLOADED_FOR)
+      ? [reason.slice(UPLOADED_FOR.length)]
+      : this.#webmail.accountsOf(actor.slice('partner/'.length)).map(({ sender }) => domainOf(sender));
+    this.rows.set(stream, [...this.uploads(stream), upload]);
+  }
+
+  /** Empty if the key's trust does not come from an upload. */
+  uploads(stream: string): readonly Upload[] {
+    return this.rows.get(stream) ?? [];
+  }
+}
