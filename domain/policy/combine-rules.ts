@@ -20,6 +20,16 @@ export function combineRules(requested: CompiledRule, later: CompiledRule): Comp
 }
 
 function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
+  const combines = [...(requested.combines ?? [requested.rule.name]), later.rule.name];
+  // One command must not cancel another, as in `{sign} {secure}`.
+  if (
+    !ownAction(requested.rule, 'encrypt') &&
+    later.requests.length > 0 &&
+    ownAction(later.rule, 'encrypt')
+  ) {
+    const rule = { ...later.rule, passes: withChecks(later.rule.passes, [requested.rule]) };
+    return { ...later, rule, combines };
+  }
   const isBinding = !isExceptionTo(requested.rule.when, later.rule.when);
   const passes = withChecks(combinedPasses(requested.rule, later.rule, isBinding), [
     requested.rule,
@@ -28,14 +38,13 @@ function combine(requested: CompiledRule, later: CompiledRule): CompiledRule {
   if (isSame(passes, requested.rule.passes)) return requested;
   // Notices, alerts and the release from quarantine refer to the more specific rule.
   const named = isBinding && ownAction(requested.rule, 'encrypt') ? later : requested;
-  const combines = [...(requested.combines ?? [requested.rule.name]), later.rule.name];
   return { ...named, rule: { ...named.rule, passes }, combines };
 }
 
 const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 
 function combinedPasses(requested: Rule, later: Rule, isBinding: boolean): Pass[] {
-  // A command that only signs is ignored altogether if it would remove protection (plan-commands.ts).
+  // A command that does not encrypt is ignored altogether if it would remove protection (plan-commands.ts).
   if (!ownAction(requested, 'encrypt')) return requested.passes;
   const changeOwnPasses = (change: (actions: Action[]) => Action[]): Pass[] =>
     requested.passes.map((pass) => (isOwnPass(pass) ? { ...pass, actions: change(pass.actions) } : pass));

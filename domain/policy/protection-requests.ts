@@ -46,8 +46,7 @@ export function requestConditions(
   if (!deliversToRecipient(rule)) return [];
   const encrypt = ownAction(rule, 'encrypt');
   if (encrypt && encrypt.otherwise !== 'clear') return requestsIn(rule.when);
-  if (!encrypt && !ownAction(rule, 'sign')) return [];
-  // A rule that only signs is usually an exemption, which commands cannot give unless the rule set allows it.
+  // A rule that does not encrypt is usually an exemption, which commands cannot give unless the rule set allows it.
   return requestsIn(rule.when).filter((condition) =>
     'command' in condition ? !commandsMayUnprotect : encrypt !== undefined,
   );

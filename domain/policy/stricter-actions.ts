@@ -56,7 +56,7 @@ export function withStricterSignIn<Own extends WithSignIn>(
   const allowed = later.signIn ?? DEFAULT_SIGN_IN;
   if (allowed.includes('email')) return own;
   const isAllowed = (method: SignInMethod): boolean =>
-    isBinding ? allowed.includes(method) : method !== 'email';
+    isBinding && later.signIn ? allowed.includes(method) : method !== 'email';
   if (offered.every(isAllowed)) return own;
   return { ...own, signIn: offered.some(isAllowed) ? offered.filter(isAllowed) : [...allowed] };
 }

@@ -65,6 +65,7 @@ const REQUESTS: [object, Partial<MailFacts>][] = [
   [{ subjectContains: 'confidential' }, { subject: 'Confidential' }],
   [{ header: { name: 'X-Encrypt' } }, { header: () => ['yes'] }],
   [{ sensitivity: 'private' }, { sensitivity: 'private' }],
+  [{ protectedConversation: true }, { conversation: 'encrypted' }],
   [{ label: 'Secret' }, { labels: [{ guid: '1', name: 'Secret' }] }],
 ];
 
@@ -117,7 +118,12 @@ describe('a requested rule', () => {
         ...template,
         rules: template.rules.map((item) => ({ ...item, monitor: false })),
       });
-      assert.equal(plan(rules, SECURE).copies[0]?.protection.headers, 'hidden');
+      for (const asking of [
+        SECURE,
+        { conversation: 'portal' },
+        { ...SECURE, conversation: 'encrypted' },
+      ] as const)
+        assert.equal(plan(rules, asking).copies[0]?.protection.headers, 'hidden');
       assert.equal(
         plan(rules, SECURE, { finding: { counts: {}, unreadable: [] } }).rule,
         'Marked with {secure}',
@@ -130,6 +136,20 @@ describe('a requested rule', () => {
     const rules = ruleSet(KEYWORD, second, rule('later', IBAN, { ...ANY_METHOD, headers: 'hidden' }));
     const { protection } = plan(rules, { ...SECURE, sensitivity: 'private' }).copies[0]!;
     assert.deepEqual([protection.encrypt, protection.headers], ['openpgp', 'hidden']);
+  });
+
+  it('is not hidden by another command', () => {
+    const rules = ruleSet(rule('keys', { command: 'send_keys' }, { do: 'sign' }), KEYWORD, REST);
+    assert.equal(
+      plan(rules, { commands: new Set(['send_keys', 'secure']) }).copies[0]?.protection.encrypt,
+      'smime',
+    );
+  });
+
+  it('keeps its sign-in by SMS if the later rule names no method', () => {
+    const bySms = rule('sms', { command: 'secure' }, encrypt(['webmail'], { signIn: ['sms'] }));
+    const { copies } = plan(ruleSet(bySms, rule('later', IBAN, ANY_METHOD)), SECURE, { to: keyless });
+    assert.deepEqual(copies[0]?.protection.signIn, ['sms']);
   });
 
   it('remains an exception to a general rule, whose scan it gets', () => {
