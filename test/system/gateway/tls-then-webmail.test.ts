@@ -9,6 +9,7 @@ import { after, before, it } from 'node:test';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import type { Replay } from '#node/mail/protect/pipeline/content/content.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
+import { listQueue } from '#node/storage/queue/queue-listing.ts';
 import { submit } from '../../support/gateway/submit.ts';
 import { until } from '../../support/gateway/until.ts';
 import { type Resolver, startResolver } from '../../support/gateway/validating-resolver.ts';
@@ -20,7 +21,7 @@ import {
   type WebmailStage,
   webmailStage,
 } from '../../support/gateway/webmail-stage.ts';
-import { cli } from '../../support/node/admin/cli/cli-run.ts';
+import { cli, good } from '../../support/node/admin/cli/cli-run.ts';
 import { dnsRecord } from '../../support/node/mail/send/dns-records.ts';
 import { type NextHop, nextHop } from '../../support/node/mail/send/next-hop.ts';
 import { type TestCa, testCa } from '../../support/node/mail/send/test-ca.ts';
@@ -87,11 +88,16 @@ after(async () => {
 });
 
 /** Returns what the domain's server has received, once the trace has this line and the decision replays identically. */
-async function sendTo(name: keyof typeof hops, line: RegExp): Promise<string> {
+async function sendTo(
+  name: keyof typeof hops,
+  line: RegExp,
+  meanwhile?: () => Promise<void>,
+): Promise<string> {
   const { gateway } = stage;
   const to = `bob@${domainOf(name)}`;
   const mail = `From: ${alice}\r\nTo: ${to}\r\nSubject: Refund\r\n\r\nPay to ${IBAN}.\r\n`;
   await submit(gateway.insidePort, { from: alice, to: [to], mail });
+  await meanwhile?.();
   await until(() => hops[name].mails.length > 0, WAIT_MS, gateway.output);
   let trace = '';
   let replay: Replay | undefined;
@@ -116,8 +122,18 @@ it('sends the message itself to a server that the policy verifies', async () => 
   assert.ok((await sendTo('valid', /Delivered over verified TLS.*MTA-STS/s)).includes(IBAN));
 });
 
-it('puts the message in webmail if the certificate is wrong', async () => {
-  const text = await sendTo('broken', /verified TLS failed.*webmail/s);
+it('puts the message in webmail if the certificate is wrong, and sends the link only once it is right', async () => {
+  const run = cli('--config', stage.gateway.settingsFile);
+  const text = await sendTo('broken', /verified TLS failed.*webmail/s, async () => {
+    const isDeferred = () =>
+      listQueue(stage.gateway.layout).deferred.some(
+        ({ isBoundToTls, lastAnswer }) => !isBoundToTls && lastAnswer.includes('MTA-STS'),
+      );
+    await until(isDeferred, WAIT_MS, stage.gateway.output);
+    assert.equal(hops.broken.mails.length, 0);
+    hops.broken.script = { tls: ca.server('DNS:mx.broken.sts.example') };
+    await good(run('queue', 'retry', '--domain', domainOf('broken'), '--reason', 'test'));
+  });
   assert.ok(!text.includes(IBAN));
   const password = passwordIn(
     await stage.gateway.arrival(alice, (notice) => /bob@broken.*Password: /s.test(notice.text)),

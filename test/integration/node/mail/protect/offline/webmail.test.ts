@@ -75,7 +75,7 @@ const portsOf = (side: Side) =>
     fetch: {
       async post({ body }: { body: Uint8Array }) {
         orders.push(Buffer.from(body).toString('utf8'));
-        return { kind: 'ok', body: new Uint8Array() };
+        return { kind: 'ok', bytes: new Uint8Array() };
       },
     },
   }) as never;
