@@ -111,7 +111,10 @@ virus_scan.ScanFileTypes TEXT DATA EXECUTABLE ARCHIVE GIF JPEG MSOFFICE
   });
 
 /** A controller that needs the password, with only the antivirus module and the built-in GTUBE pattern. It makes no DNS queries. */
-export const runRspamd = (clamd: ScannerProgram): Promise<ScannerProgram> =>
+export const runRspamd = (
+  clamd: Pick<ScannerProgram, 'port'>,
+  { rule = '', sections = '', plugin = 'antivirus' } = {},
+): Promise<ScannerProgram> =>
   run((folder, port) => {
     writeFileSync(`${folder}/domains`, 'org\nexample\n'); // Compiling the public suffix list would take many seconds.
     writeFileSync(
@@ -124,10 +127,11 @@ export const runRspamd = (clamd: ScannerProgram): Promise<ScannerProgram> =>
 lang_detection { languages_enable = ["en"]; }
 logging { type = "console"; level = "warning"; }
 actions { reject = 15; add_header = 6; }
-modules { path = "/usr/share/rspamd/plugins/antivirus.lua"; }
+modules { path = "/usr/share/rspamd/plugins/${plugin}.lua"; }
 antivirus {
-  clamav { type = "clamav"; symbol = "CLAM_VIRUS"; servers = "127.0.0.1:${clamd.port}"; scan_mime_parts = false; }
+  clamav { type = "clamav"; symbol = "CLAM_VIRUS"; servers = "127.0.0.1:${clamd.port}"; scan_mime_parts = false; ${rule} }
 }
+${sections}
 worker "controller" { bind_socket = "127.0.0.1:${port}"; count = 1; password = "${RSPAMD_PASSWORD}"; }
 `,
     );

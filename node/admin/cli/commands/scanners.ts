@@ -6,6 +6,7 @@ import { printable } from '../core/output.ts';
 const NONE = "no scanner is configured; add one with: sealgate config set scan.scanners '[{type: clamd}]'";
 
 const WEAKNESSES = {
+  eicar: 'reports the EICAR test file as clean',
   encrypted: 'reports files with a password as clean; for ClamAV, set AlertEncrypted yes',
   limits: 'reports files beyond its limits as clean; for ClamAV, set AlertExceedsMax yes',
   outdated: 'its signatures are more than three days old; check freshclam',

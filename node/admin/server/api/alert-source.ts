@@ -155,6 +155,7 @@ const KINDS: Readonly<Record<AlertCode, Kind>> = {
   'webmail-certificate': local('/webmail'),
   'webmail-answers': local('/webmail'),
   'scanner-down': local('/mail-flow/scanners', 'scanners test'),
+  'scanner-misses-test-file': local('/mail-flow/scanners', 'scanners test'),
   'scanner-passes-unread': local('/mail-flow/scanners', 'scanners test'),
   'scanner-outdated': local('/mail-flow/scanners', 'scanners test'),
   'scanner-missing': local('/mail-flow/scanners'),

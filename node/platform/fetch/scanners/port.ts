@@ -5,8 +5,11 @@
 import type { UnscannableCause } from '#domain/policy/scan-result.ts';
 
 export type ScanVerdict =
-  /** `isUnsure`: this scanner also calls files clean that it cannot read. */
-  | { readonly kind: 'clean'; readonly isUnsure?: true }
+  /**
+   * `isUnsure`: this scanner also calls files clean that it cannot read. `isUnchecked`: nothing shows that it looks for
+   * viruses at all.
+   */
+  | { readonly kind: 'clean'; readonly isUnsure?: true; readonly isUnchecked?: true }
   | { readonly kind: 'infected'; readonly virus: string }
   | { readonly kind: 'unscannable'; readonly cause: UnscannableCause }
   /** The scanner gave no result. */
@@ -34,8 +37,8 @@ export interface ScanPart {
   readonly envelope?: ScanEnvelope | undefined;
 }
 
-/** It calls a file with a password clean, it calls a file beyond its limits clean, or its signatures are old. */
-export type ScannerWeakness = 'encrypted' | 'limits' | 'outdated';
+/** It calls the EICAR test file, a file with a password or a file beyond its limits clean, or its signatures are old. */
+export type ScannerWeakness = 'eicar' | 'encrypted' | 'limits' | 'outdated';
 
 export interface ScannerStatus {
   /** The type and address. */

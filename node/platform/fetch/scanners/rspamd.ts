@@ -12,14 +12,20 @@ import type { ScanEnvelope, ScanRequest, ScanResponse, ScanVerdict } from './por
 
 const RESPONSE_BYTES_MAX = 1024 * 1024;
 const RECIPIENTS_MAX = 50;
-const SPAM_ACTIONS = ['reject', 'add header', 'rewrite subject', 'quarantine', 'discard'];
-/** Such as CLAM_VIRUS. The module's sample configuration renames one finding to JUST_EICAR. */
-const ANTIVIRUS_SYMBOL = /(?:^|_)(?:VIRUS|EICAR)(?:_(FAIL|ENCRYPTED|MACRO))?$/;
+/** Any other action, including one that the operator has defined, marks spam. */
+const NEUTRAL_ACTIONS = ['no action', 'greylist', 'soft reject'];
+/** Such as CLAM_VIRUS, mailcow's VIRUS_FOUND, and JUST_EICAR from the module's sample configuration. */
+const ANTIVIRUS_SYMBOL = /(?:^|_)(?:VIRUS|EICAR)(?:_(FAIL|ENCRYPTED|MACRO|FOUND))?$/;
+/** How the module begins the text of results that are not viruses, whatever their symbol is called. */
+const NOT_A_VIRUS =
+  /^(?:File is encrypted: |Limits Exceeded: |failed to scan and retransmits|unhandled response)/;
+const UNNAMED_FINDING: ScanVerdict = { kind: 'infected', virus: "reported by rspamd's antivirus module" };
 
 const resultSchema = z.object({
   action: z.string(),
   is_skipped: z.boolean().optional(),
   symbols: z.record(z.string(), z.object({ options: z.array(z.string()).optional() })).default({}),
+  groups: z.record(z.string(), z.unknown()).default({}),
 });
 
 export async function scanWithRspamd(
@@ -31,6 +37,7 @@ export async function scanWithRspamd(
   const headers = {
     Host: url.host,
     'Content-Length': sizeBytes,
+    Flags: 'groups',
     Pass: 'all', // Otherwise it stops at the first reason to reject, possibly before the virus check.
     ...(passwordFile && { Password: (await readFile(passwordFile, 'latin1')).trim() }),
     ...(envelope && envelopeFields(envelope)),
@@ -54,23 +61,31 @@ export async function scanWithRspamd(
   }
   const { data: result } = resultSchema.safeParse(JSON.parse(text));
   if (!result) throw new Error('the response is malformed');
-  return { ...verdictOf(result), ...(SPAM_ACTIONS.includes(result.action) && { isSpam: true }) };
+  return { ...verdictOf(result), ...(!NEUTRAL_ACTIONS.includes(result.action) && { isSpam: true }) };
 }
 
-function verdictOf({ action, is_skipped, symbols }: z.infer<typeof resultSchema>): ScanVerdict {
-  const verdicts = Object.entries(symbols).flatMap(([symbol, { options = [] }]): ScanVerdict[] => {
-    const match = ANTIVIRUS_SYMBOL.exec(symbol);
-    if (!match) return [];
-    // rspamd reports ClamAV's limits as a failure, but another attempt would end the same way.
-    if (match[1] === 'FAIL')
-      return (options.length > 0 ? options : ['']).map((option) =>
-        option.startsWith('Limits Exceeded')
-          ? { kind: 'unscannable', cause: 'too-large' }
-          : { kind: 'failed', detail: `${symbol}: ${option}` },
-      );
-    if (match[1] === 'ENCRYPTED') return [{ kind: 'unscannable', cause: 'encrypted' }];
-    return (options.length > 0 ? options : [symbol]).map(verdictFor);
-  });
+function symbolVerdicts(symbol: string, options: readonly string[]): ScanVerdict[] {
+  const match = ANTIVIRUS_SYMBOL.exec(symbol);
+  const texts = options.length > 0 ? options : [symbol];
+  return texts
+    .filter((text) => match !== null || NOT_A_VIRUS.test(text))
+    .map((text) => {
+      // rspamd reports ClamAV's limits as a failure, but another attempt would end the same way.
+      if (text.startsWith('Limits Exceeded')) return { kind: 'unscannable', cause: 'too-large' };
+      if (match?.[1] === 'ENCRYPTED' || text.startsWith('File is encrypted'))
+        return { kind: 'unscannable', cause: 'encrypted' };
+      const isFailure = match?.[1] === 'FAIL' || NOT_A_VIRUS.test(text);
+      return isFailure ? { kind: 'failed', detail: `${symbol}: ${text}` } : verdictFor(text);
+    });
+}
+
+function verdictOf({ action, is_skipped, symbols, groups }: z.infer<typeof resultSchema>): ScanVerdict {
+  // The group is listed even if `patterns` has renamed the module's symbol, or a composite has replaced it.
+  const hasResult = 'antivirus' in groups;
+  const verdicts = Object.entries(symbols)
+    .filter(([symbol]) => hasResult || ANTIVIRUS_SYMBOL.test(symbol))
+    .flatMap(([symbol, { options = [] }]) => symbolVerdicts(symbol, options));
+  if (hasResult && verdicts.length === 0) return UNNAMED_FINDING;
   const first = (kind: ScanVerdict['kind']) => verdicts.find((verdict) => verdict.kind === kind);
   const infected = first('infected');
   if (infected) return infected;

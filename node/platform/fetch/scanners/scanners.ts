@@ -29,11 +29,15 @@ const CHECK_INTERVAL_MS = 60_000;
 const TIMEOUTS_PER_SCAN = 10;
 /** ClamAV publishes signatures daily. */
 const SIGNATURE_AGE_MS_MAX = 3 * 24 * 3_600_000;
-/** Messages that no scanner can read, and that it therefore must not call clean. */
-const UNREADABLE = [
+/** A scanner's configuration can change without an outage. */
+const PROBE_INTERVAL_MS = 6 * 3_600_000;
+/** Messages that no scanner may call clean. */
+const PROBES = [
+  ['eicar', eicarMessage],
   ['encrypted', encryptedMessage],
   ['limits', deeplyNestedMessage],
 ] as const;
+const BLOCKS_HARMLESS = 'it does not pass a harmless message';
 
 const partSchema = z.strictObject({
   id: z.string().max(100),
@@ -58,8 +62,8 @@ class MonitoredScanner {
   readonly #connectTls: TlsConnector;
   readonly #counts = { clean: 0, infected: 0, unscannable: 0, failed: 0 };
   readonly #weaknesses = new Set<ScannerWeakness>();
-  /** A scanner logs a finding for these, so they are not tried again until it has been down or is tested. */
-  readonly #passed = new Set<ScannerWeakness>();
+  /** A scanner logs a finding for these, so they are repeated only rarely, or after an outage. */
+  readonly #passedAtMs = new Map<ScannerWeakness, number>();
   #state: ScannerStatus['state'] = 'unknown';
   #problem = '';
   #checkedAtMs = -Infinity;
@@ -86,14 +90,25 @@ class MonitoredScanner {
 
   async scan(request: ScanRequest): Promise<ScanResponse> {
     if (this.#state === 'down') return { kind: 'failed', detail: this.#problem };
-    const response = await this.#exchange(request);
+    const response = await this.#confirmed(await this.#exchange(request));
     this.#counts[response.kind] += 1;
     if (response.kind === 'failed') {
       this.#record(response.detail);
       void this.#check(); // The message itself may be the cause.
     }
-    const isUnsure = UNREADABLE.some(([weakness]) => this.#weaknesses.has(weakness));
-    return isUnsure && response.kind === 'clean' ? { ...response, isUnsure } : response;
+    if (response.kind !== 'clean') return response;
+    if (!this.#passedAtMs.has('eicar') && !this.#weaknesses.has('eicar')) await this.#checking;
+    const isUnsure = PROBES.some(([weakness]) => this.#weaknesses.has(weakness));
+    // clamd always scans, if only with the operator's own signatures. The others also run without a virus scanner.
+    const isUnchecked = this.#weaknesses.has('eicar') && this.#settings.type !== 'clamd';
+    return { ...response, ...(isUnsure && { isUnsure }), ...(isUnchecked && { isUnchecked }) };
+  }
+
+  /** Under another symbol, a failure of rspamd's scanner looks like a finding, for which a rule may delete the message. */
+  async #confirmed(response: ScanResponse): Promise<ScanResponse> {
+    if (response.kind !== 'infected' || this.#settings.type !== 'rspamd') return response;
+    const { kind } = await this.#exchange(harmlessMessage());
+    return kind === 'clean' ? response : { kind: 'failed', detail: BLOCKS_HARMLESS };
   }
 
   checkIfDue(): void {
@@ -103,9 +118,10 @@ class MonitoredScanner {
 
   async test(): Promise<ScannerTest> {
     await this.#checking;
-    this.#passed.clear();
+    this.#passedAtMs.clear();
     await this.#check();
-    const { name, state, problem, weaknesses } = this.status;
+    const { name, state, problem } = this.status;
+    const weaknesses = this.status.weaknesses.filter((weakness) => weakness !== 'eicar'); // The result says so.
     if (state === 'down') return { name, result: 'failed', detail: problem, weaknesses: [] };
     const response = await this.#exchange(eicarMessage());
     if (response.kind === 'failed') return { name, result: 'failed', detail: response.detail, weaknesses };
@@ -117,9 +133,9 @@ class MonitoredScanner {
   #check(): Promise<void> {
     this.#checking ??= this.#exchange(harmlessMessage()).then(async (response) => {
       if (response.kind === 'failed') this.#record(response.detail);
-      else this.#record(response.kind === 'clean' ? '' : 'it does not pass a harmless message');
+      else this.#record(response.kind === 'clean' ? '' : BLOCKS_HARMLESS);
       if (this.#state === 'up') await this.#findWeaknesses();
-      else this.#passed.clear();
+      else this.#passedAtMs.clear();
       this.#checking = null;
       this.#checkedAtMs = performance.now();
     });
@@ -129,11 +145,12 @@ class MonitoredScanner {
   async #findWeaknesses(): Promise<void> {
     const note = (weakness: ScannerWeakness, has: boolean): unknown =>
       has ? this.#weaknesses.add(weakness) : this.#weaknesses.delete(weakness);
-    for (const [weakness, message] of UNREADABLE) {
-      if (this.#passed.has(weakness)) continue;
+    for (const [weakness, message] of PROBES) {
+      if (performance.now() - (this.#passedAtMs.get(weakness) ?? -Infinity) < PROBE_INTERVAL_MS) continue;
       const { kind } = await this.#exchange(message());
+      if (kind === 'failed') continue;
       note(weakness, kind === 'clean');
-      if (kind !== 'clean' && kind !== 'failed') this.#passed.add(weakness);
+      if (kind !== 'clean') this.#passedAtMs.set(weakness, performance.now());
     }
     if (this.#settings.type !== 'clamd') return;
     const publishedMs = await this.#connected(clamdSignatureTime).catch(() => Number.NaN);

@@ -53,8 +53,12 @@ export const scannerAlerts =
         const isCovered = scanners.some(
           (other) => other.type !== type && other.state === 'up' && other.weaknesses.length === 0,
         );
-        const passesUnread = !isCovered && weaknesses.some((weakness) => weakness !== 'outdated');
+        // Beside a virus scanner, rspamd may be meant to check only for spam.
+        const missesVirus = weaknesses.includes('eicar') && !(isCovered && type === 'rspamd');
+        const passesUnread =
+          !isCovered && (weaknesses.includes('encrypted') || weaknesses.includes('limits'));
         return [
+          ...(isUsed && missesVirus ? [createAlert('red', 'scanner-misses-test-file', { name })] : []),
           ...(isUsed && passesUnread ? [createAlert('amber', 'scanner-passes-unread', { name })] : []),
           ...(isUsed && weaknesses.includes('outdated')
             ? [createAlert('amber', 'scanner-outdated', { name })]

@@ -31,6 +31,7 @@ export async function scanMessage(
   let result: ScanResult = { scanners: [], ...(unscannable && { unscannable }) };
   let failure: string | null = null;
   let isUnsure = true;
+  const checked = new Set<Octets>();
   for (const fallbacks of Map.groupBy(scanners, ({ type }) => type).values())
     for (const message of messages) {
       // The batches of files have no header, so their spam score means nothing, and must not cause greylisting.
@@ -46,6 +47,7 @@ export async function scanMessage(
         break;
       }
       if (response.kind === 'clean' && !response.isUnsure) isUnsure = false;
+      if (response.kind === 'clean' && !response.isUnchecked) checked.add(message);
       result = {
         ...result,
         scanners: [...result.scanners.filter((other) => other !== name), ...(name ? [name] : [])],
@@ -55,6 +57,7 @@ export async function scanMessage(
       if (response.kind === 'infected') return { ...result, virus: response.virus };
     }
   if (failure !== null) throw new ScanPending(failure);
+  if (!messages.every((message) => checked.has(message))) return { unscannable: 'skipped', ...result };
   return isUnsure && !result.unscannable ? { ...result, isUnsure } : result;
 }
 
