@@ -5,7 +5,7 @@
 import { Buffer } from 'node:buffer';
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
-import { bufferOver, gather, latin1Text } from '#domain/formats/mime/text.ts';
+import { bufferOver, findLine, gather, latin1Text, lineRunsOf } from '#domain/formats/mime/text.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isUnencryptedArmour } from './openpgp-structure.ts';
@@ -111,16 +111,37 @@ function hasPkcs7Name(entity: MimeEntity): boolean {
   return name.endsWith('.p7m') || name.endsWith('.p7c') || name.endsWith('.p7z');
 }
 
-/** Armour may follow a greeting or a disclaimer, but is not searched for in long text. */
-const ARMOUR_SEARCH_OCTETS = 65_536;
-const ENCRYPTED = Buffer.from('-----BEGIN PGP MESSAGE-----');
-const SIGNED = Buffer.from('-----BEGIN PGP SIGNED MESSAGE-----');
+const ARMOUR = '-----BEGIN PGP ';
+const ENCRYPTED = '-----BEGIN PGP MESSAGE-----';
+const SIGNED = '-----BEGIN PGP SIGNED MESSAGE-----';
 const SIGNATURE = '-----BEGIN PGP SIGNATURE-----';
 
+/** Cached, because several stages need it, and the whole text is searched. */
+const inlineKinds = new WeakMap<MimeEntity, ProtectionFound | null>();
+
 function inlineKind(octets: Octets, entity: MimeEntity): ProtectionFound | null {
-  const start = textStart(octets, entity);
-  if (startsLine(start, ENCRYPTED)) return { technology: 'openpgp', kind: 'inline-encrypted' };
-  return startsLine(start, SIGNED) ? { technology: 'openpgp', kind: 'inline-signed' } : null;
+  if (!inlineKinds.has(entity)) inlineKinds.set(entity, findArmour(octets, entity));
+  return inlineKinds.get(entity) ?? null;
+}
+
+function findArmour(octets: Octets, entity: MimeEntity): ProtectionFound | null {
+  if (!hasArmourMark(decodedBody(octets, entity))) return null;
+  const startsLine = (text: string): boolean =>
+    findLine(decodedBody(octets, entity), new RegExp(`(?:^|\\n)${text}`)) !== null;
+  if (startsLine(ENCRYPTED)) return { technology: 'openpgp', kind: 'inline-encrypted' };
+  return startsLine(SIGNED) ? { technology: 'openpgp', kind: 'inline-signed' } : null;
+}
+
+/** A fast test that rules out OpenPGP armour in most texts. */
+export function hasArmourMark(pieces: Iterable<Uint8Array>): boolean {
+  const { length } = ARMOUR;
+  let seam: Buffer = Buffer.alloc(0);
+  for (const piece of pieces) {
+    seam = Buffer.concat([seam.subarray(-length), piece.subarray(0, length)]);
+    if (seam.includes(ARMOUR) || bufferOver(piece).includes(ARMOUR)) return true;
+    if (piece.length > length) seam = Buffer.from(piece.subarray(-length));
+  }
+  return false;
 }
 
 const WHOLE_OCTETS_MAX = 32 * 1024 * 1024; // The body is read into memory; real cleartext is far smaller.
@@ -129,7 +150,7 @@ const WHOLE_OCTETS_MAX = 32 * 1024 * 1024; // The body is read into memory; real
 export function isWhollyClearSigned(octets: Octets, entity: MimeEntity): boolean {
   if (entity.end - entity.bodyStart > WHOLE_OCTETS_MAX) return false;
   const text = latin1Text(gather(decodedBody(octets, entity))).trim();
-  if (!text.startsWith(SIGNED.toString())) return false;
+  if (!text.startsWith(SIGNED)) return false;
   // RFC 9580 §7.2: no line of a signed text begins with a dash.
   const signature = text.indexOf('\n-----', SIGNED.length) + 1;
   if (!text.startsWith(SIGNATURE, signature)) return false;
@@ -139,22 +160,18 @@ export function isWhollyClearSigned(octets: Octets, entity: MimeEntity): boolean
   );
 }
 
-function textStart(octets: Octets, entity: MimeEntity): Buffer {
-  const pieces: Buffer[] = [];
-  let sizeBytes = 0;
-  for (const piece of decodedBody(octets, entity)) {
-    pieces.push(Buffer.from(bufferOver(piece).subarray(0, ARMOUR_SEARCH_OCTETS - sizeBytes)));
-    sizeBytes += piece.length;
-    if (sizeBytes >= ARMOUR_SEARCH_OCTETS) break;
-  }
-  return pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces);
-}
+/** Enough for the armour's header and its first packet. */
+const ARMOUR_START_CHARACTERS = 65_536;
 
-function startsLine(text: Buffer, armour: Buffer): boolean {
-  for (let at = text.indexOf(armour); at !== -1; at = text.indexOf(armour, at + 1)) {
-    if (at === 0 || text[at - 1] === 0x0a) return true;
+/** The text from the first armoured message on. */
+function armourStart(octets: Octets, entity: MimeEntity): string {
+  let text = '';
+  for (const run of lineRunsOf(decodedBody(octets, entity))) {
+    const start = text === '' ? `\n${run}`.indexOf(`\n${ENCRYPTED}`) : 0;
+    if (start >= 0) text += `${run.slice(start)}\n`;
+    if (text.length >= ARMOUR_START_CHARACTERS) break;
   }
-  return false;
+  return text;
 }
 
 /** All protections in the message, including attached messages. Inline PGP is detected only in the first text part. */
@@ -167,8 +184,7 @@ export function protectionsIn(octets: Octets, entity: MimeEntity): ProtectionFou
       textSeen = true;
     }
     const protection = protectionOf(octets, part);
-    if (protection?.kind === 'inline-encrypted' && isUnencryptedArmour(latin1Text(textStart(octets, part))))
-      continue;
+    if (protection?.kind === 'inline-encrypted' && isUnencryptedArmour(armourStart(octets, part))) continue;
     if (protection !== null) found.push(protection);
   }
   return found;

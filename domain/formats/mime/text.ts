@@ -108,6 +108,15 @@ export function* lineRunsOf(pieces: Iterable<Uint8Array>): Generator<string, voi
   if (rest !== '') yield rest;
 }
 
+/** The first match of a pattern that does not span lines. */
+export function findLine(pieces: Iterable<Uint8Array>, pattern: RegExp): RegExpExecArray | null {
+  for (const run of lineRunsOf(pieces)) {
+    const match = pattern.exec(run);
+    if (match) return match;
+  }
+  return null;
+}
+
 export const linesIn = (run: string): string[] =>
   run.split('\n').map((line) => (line.endsWith('\r') ? line.slice(0, -1) : line));
 

@@ -2,7 +2,9 @@
 
 import { Buffer } from 'node:buffer';
 import { decodeBase64 } from './base64.ts';
+import { fieldsNamed } from './header.ts';
 import type { Octets } from './octets.ts';
+import { parseParameterised } from './parameters.ts';
 import { decodeQuotedPrintable } from './quoted-printable.ts';
 import { lineRunsOf, linesIn, linesOf } from './text.ts';
 import type { MimeEntity } from './tree.ts';
@@ -32,6 +34,16 @@ function decoded(body: Iterable<Uint8Array>, octets: Octets, entity: MimeEntity)
   if (entity.encoding === 'base64') return decodeBase64(body);
   return entity.encoding === 'quoted-printable' ? decodeQuotedPrintable(body) : body;
 }
+
+/** What programs write, by mistake too, for a body that is not encoded. Some put its charset or type there. */
+const NOT_ENCODED =
+  /^(?:|\d{1,2}[-_ ]?bits?|binary|none|plain|text(?:\/.*)?|utf-?8|(?:us-)?ascii|iso-?8859.*|windows-.*)$/;
+
+/** Whether the header names an encoding that `decodedBody` does not apply, although some mail client may. */
+export const hasUnknownEncoding = ({ header, encoding }: MimeEntity): boolean =>
+  fieldsNamed(header, 'content-transfer-encoding')
+    .map(({ value }) => parseParameterised(value).value.replaceAll('"', ''))
+    .some((name) => name !== encoding && !NOT_ENCODED.test(name));
 
 /** Uuencode as a content transfer encoding. No RFC defines it, but old mailers write it and mail clients decode it. */
 export const isUuencode = (encoding: string): boolean => /^(?:x-)?uue(?:ncode)?$/.test(encoding);

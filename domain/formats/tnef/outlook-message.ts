@@ -13,6 +13,8 @@ export interface OutlookMessage {
   readonly properties: MapiProperties;
   /** Content that cannot be converted, as phrases for the trace. */
   readonly notRead: readonly string[];
+  /** The embedded OLE objects among that content. */
+  readonly objects: readonly Buffer[];
 }
 
 export interface OutlookHtml {

@@ -107,15 +107,17 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
   const textOf = (attribute: number) =>
     truncateAtNul(decodeCodePage(codePage, texts.get(attribute) ?? Buffer.alloc(0)));
   const notRead: string[] = [];
+  const objects: Buffer[] = [];
   const body = bodyOf({ properties, text: textOf(ATTRIBUTE.body), codePage, notRead, budget });
   return {
     messageClass: properties.text(PROPERTY.messageClass) || textOf(ATTRIBUTE.messageClass),
     subject: properties.text(PROPERTY.subject) || textOf(ATTRIBUTE.subject),
     ...body,
-    files: files.flatMap((raw) => fileOf(raw, { budget, depth, notRead })),
+    files: files.flatMap((raw) => fileOf(raw, { budget, depth, notRead, objects })),
     people,
     properties,
     notRead,
+    objects,
   };
 }
 
@@ -143,11 +145,12 @@ interface ReadContext {
   readonly budget: TnefBudget;
   readonly depth: number;
   readonly notRead: string[];
+  readonly objects: Buffer[];
 }
 
 function fileOf(
   { title, content, properties }: RawAttachment,
-  { budget, depth, notRead }: ReadContext,
+  { budget, depth, notRead, objects }: ReadContext,
 ): OutlookFile[] {
   const name =
     properties?.text(PROPERTY.attachLongName) || title || properties?.text(PROPERTY.attachName) || '';
@@ -163,6 +166,8 @@ function fileOf(
   const isObject = object !== null || properties?.number(PROPERTY.attachMethod) === OLE;
   if (isObject || octets === null) {
     notRead.push(isObject ? 'an embedded OLE object' : 'a link to an external file');
+    const embedded = object?.octets ?? octets;
+    if (embedded) objects.push(embedded);
     return [];
   }
   const mediaType = properties?.text(PROPERTY.attachMediaType).trim().toLowerCase() ?? '';

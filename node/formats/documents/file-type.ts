@@ -3,6 +3,10 @@ import { bufferOver } from '#domain/formats/mime/text.ts';
 import { textEncodingOf } from './plain-text.ts';
 
 const HEAD_BYTES = 4_096;
+/** The offset of the signature of an ISO 9660 or UDF image. */
+const VOLUME_DESCRIPTOR = 32_768;
+/** How much of a file `signatureType` needs. */
+export const SIGNATURE_BYTES = VOLUME_DESCRIPTOR + 7;
 
 /** Matched against the head with one character per byte. Short signatures need more than letters, which could begin a text. */
 const SIGNATURES: readonly (readonly [RegExp, string])[] = [
@@ -39,6 +43,16 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
   [/^\xfd7zXZ\0/, 'application/x-xz'],
   [/^\x28\xb5\x2f\xfd/, 'application/zstd'],
   [/^MSCF\0{4}/, 'application/vnd.ms-cab-compressed'],
+  [/^\x04\x22\x4d\x18/, 'application/x-lz4'],
+  [/^\x5d\0\0..(?:\xff{8}|.{4}\0{4})\0/s, 'application/x-lzma'],
+  [/^LZIP\x01/, 'application/x-lzip'],
+  [/^\x1f\x9d[\x89-\x90]/, 'application/x-compress'],
+  [/^.{7}\*\*ACE\*\*[\x0a-\x14]{2}[\0-\x09]/s, 'application/x-ace-compressed'],
+  [/^\x60\xea.[\0-\x0a].{6}\x02/s, 'application/x-arj'],
+  [/^..-lh[0-7d]-.{13}[\0-\x03]/s, 'application/x-lzh-compressed'],
+  [/^xar!\0/, 'application/x-xar'],
+  [/^MSWIM\0/, 'application/x-ms-wim'],
+  [/^(?:conectix\0|vhdxfile.\0)/s, 'application/x-vhd'],
   [/^MZ.{60}\0\0/s, 'application/vnd.microsoft.portable-executable'],
   [/^\x7fELF/, 'application/x-executable'],
   [/^(?:\xcf|\xce)\xfa\xed\xfe/, 'application/x-mach-binary'],
@@ -50,6 +64,12 @@ const SIGNATURES: readonly (readonly [RegExp, string])[] = [
   [/^(?:age-encryption\.org\/v1\n|-----BEGIN AGE ENCRYPTED FILE-----)/, 'application/x-age-encryption'],
   [/^\x30.{1,5}\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x03/s, 'application/pkcs7-mime'],
   [/^\x30.{1,5}\x06\x0b\x2a\x86\x48\x86\xf7\x0d\x01\x09\x10\x01\x17/s, 'application/pkcs7-mime'],
+  [/^\x76\xe8\x04\x60\xc4\x11\xe3\x86/, 'application/x-microsoft-rpmsg-message'],
+  // `openssl enc`, AES Crypt, AxCrypt, KeePass, LUKS, Apple's disk images and Microsoft's protected files.
+  [
+    /^(?:Salted__|U2FsdGVkX1|AES[\x01-\x03]\0|\xc0\xb9\x07\x2e\x4f\x93|\x03\xd9\xa2\x9a|LUKS\xba\xbe|encrcdsa\0|\.pfile[\0-\x08])/,
+    'application/x-encrypted',
+  ],
   // A session key packet, encrypted to a key or with a password (RFC 9580 §5.1, §5.3).
   [/^(?:(?:[\x84\xc1].|[\x85\xc1]..)[\x03\x06]|[\x8c\xc3].[\x04-\x06])/s, 'application/pgp-encrypted'],
   [/^\s*-----BEGIN PGP MESSAGE-----/, 'application/pgp-encrypted'],
@@ -69,13 +89,26 @@ export function signatureType(bytes: Uint8Array): string {
     return 'application/mbox';
   const known = SIGNATURES.find(([signature]) => signature.test(latin1));
   if (known) return known[1];
+  const descriptor = bufferOver(bytes).toString('latin1', VOLUME_DESCRIPTOR, SIGNATURE_BYTES);
+  if (/^[\0\x01](?:CD001|BEA01)\x01/.test(descriptor)) return 'application/x-iso9660-image';
   const encoding = textEncodingOf(head);
   return encoding === null ? 'application/octet-stream' : textType(new TextDecoder(encoding).decode(head));
 }
 
-/** Archives and saved messages, whether or not they can be opened. */
+/** Including compressed files and disk images, whether or not they can be opened. */
+export const isArchive = (type: string): boolean =>
+  /\/(?:zip|gzip|zstd|vnd\.rar|x-(?:tar|bzip2|xz|lz4|lzma|lzip|compress|arj|xar|ms-wim|vhd|iso9660-image)|.*-compressed)$/.test(
+    type,
+  );
+
+/** Archives and saved messages. */
 export const holdsFiles = (type: string): boolean =>
-  /\/(?:zip|gzip|zstd|mbox|rfc822|x-(?:tar|bzip2|xz|7z-.*)|vnd\.(?:rar|ms-cab-.*|ms-outlook))$/.test(type);
+  isArchive(type) || /\/(?:mbox|rfc822|vnd\.ms-outlook)$/.test(type);
+
+export const isCiphertext = (type: string): boolean =>
+  /^application\/(?:pgp-encrypted|pkcs7-mime|x-(?:age-encryption|encrypted|microsoft-rpmsg-message))$/.test(
+    type,
+  );
 
 /** A note that merely begins with `From:` and `Subject:` lines stays text. */
 function isMessage(head: string): boolean {

@@ -2,6 +2,7 @@
  * Reads Office Open XML and OpenDocument files. A part is read whether or not the document refers to it, since it is
  * sent either way.
  */
+import { readZip } from './archives.ts';
 import { officeMarkup } from './office-markup.ts';
 import { attempt, type Reading, Unreadable } from './reading.ts';
 import { workbookReader } from './workbook-text.ts';
@@ -45,6 +46,7 @@ export async function readOfficePackage(bytes: Buffer, reading: Reading): Promis
   const partOf = async (name: string): Promise<Buffer> =>
     (await entries.find((entry) => entry.name.toLowerCase() === name)?.content(reading)) ?? Buffer.alloc(0);
   if ((await partOf('meta-inf/manifest.xml')).includes('encryption-data')) throw new Unreadable('encrypted');
+  if (reading.onlyFiles) return readZip(bytes, reading);
   const workbook = workbookReader(
     await partOf('xl/sharedstrings.xml'),
     await partOf('xl/styles.xml'),

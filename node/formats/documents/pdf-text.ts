@@ -20,13 +20,14 @@ let previous: Promise<unknown> = Promise.resolve();
 
 export async function readPdf(bytes: Buffer, reading: Reading): Promise<void> {
   const files: Buffer[] = [];
+  const read = reading.onlyFiles ? readFiles : readContent;
   const turn = previous.then(async () => {
     const { warn } = console;
     console.warn = (message: unknown): void => {
       if (LOST_TEXT.test(String(message))) reading.unreadable('damaged');
     };
     try {
-      await attempt(reading, () => withDocument(bytes, reading, (pdf) => readContent(pdf, reading, files)));
+      await attempt(reading, () => withDocument(bytes, reading, (pdf) => read(pdf, reading, files)));
     } finally {
       console.warn = warn;
     }
@@ -60,7 +61,10 @@ async function withDocument(
   try {
     await read(await task.promise);
   } catch (error) {
-    throw error instanceof PasswordException ? new Unreadable('encrypted') : error;
+    // PDF.js knows only passwords, not certificates or rights management.
+    const isEncrypted =
+      error instanceof PasswordException || /encryption (?:method|algorithm)/.test(String(error));
+    throw isEncrypted ? new Unreadable('encrypted') : error;
   } finally {
     await task.destroy();
   }
@@ -93,6 +97,18 @@ async function readContent(pdf: PDFDocumentProxy, reading: Reading, files: Buffe
     reading.writeAside(linesOf([title]));
     for (const item of items) bookmarks.push(item);
   }
+  await readAttached(pdf, attached, reading, files);
+}
+
+async function readFiles(pdf: PDFDocumentProxy, reading: Reading, files: Buffer[]): Promise<void> {
+  const attached = new Set((await pdf.getAttachments())?.keys());
+  await attempt(reading, async () => {
+    for (let number = 1; number <= pdf.numPages; number += 1) {
+      const page = await pdf.getPage(number);
+      for (const { fileId } of (await page.getAnnotations({ intent: 'any' })) as Annotation[])
+        if (fileId) attached.add(fileId);
+    }
+  });
   await readAttached(pdf, attached, reading, files);
 }
 

@@ -7,7 +7,7 @@ import { bufferOver } from '#domain/formats/mime/text.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { readGzip, readTar, readZip } from './archives.ts';
 import { compoundType, readCompoundFile } from './compound-document.ts';
-import { signatureType } from './file-type.ts';
+import { isCiphertext, signatureType } from './file-type.ts';
 import { writeHtmlText } from './html-text.ts';
 import { packageType, readOfficePackage } from './office-package.ts';
 import { readPdf } from './pdf-text.ts';
@@ -41,7 +41,6 @@ const READERS: Readonly<Record<string, Reader>> = {
   'text/plain': readText,
   'text/x-script': readText,
 };
-const ENCRYPTED = /^application\/(?:pgp-encrypted|pkcs7-mime|x-age-encryption)$/;
 const WITHOUT_TEXT = /^(?:image|audio|video)\/(?!svg)|^application\/dicom$/;
 
 /** The media type. Unlike `signatureType`, it opens containers to tell Office documents apart. */
@@ -63,7 +62,7 @@ export async function readDocument(
   depth = 0,
 ): Promise<string> {
   const type = await detectType(bytes);
-  if (sink.file?.(type, depth) === false) return type;
+  if (sink.file?.(type, depth, bytes) === false) return type;
   const reading = new FileReading(type, limits, sink, depth);
   try {
     if (depth > limits.depthMax) throw new Unreadable('too-deep');
@@ -81,7 +80,7 @@ function readerOf(signature: string, type: string): Reader {
   if (signature.startsWith('application/vnd.oasis.')) return readXml;
   if (signature === 'message/rfc822') return (bytes, reading) => reading.readMessage(bytes);
   if (signature === 'application/mbox') return readMbox;
-  const cause = ENCRYPTED.test(type) ? 'encrypted' : WITHOUT_TEXT.test(type) ? 'no-text' : 'unsupported';
+  const cause = isCiphertext(type) ? 'encrypted' : WITHOUT_TEXT.test(type) ? 'no-text' : 'unsupported';
   return READERS[signature] ?? ((_, reading) => reading.unreadable(cause));
 }
 
@@ -128,12 +127,18 @@ class FileReading implements Reading {
     this.#depth = depth;
   }
 
+  get onlyFiles(): boolean {
+    return this.#sink.onlyFiles ?? false;
+  }
+
   write(text: string): void {
+    if (this.onlyFiles) return;
     for (let at = 0; at < text.length; at += 1) if (text.charCodeAt(at) > 0x20) this.#visibleCharacters += 1;
     this.writeAside(text);
   }
 
   writeAside(text: string): void {
+    if (this.onlyFiles) return;
     const allowed = text.slice(0, Math.max(0, this.#limits.characters));
     this.#limits.characters -= allowed.length;
     this.#pending += allowed;
@@ -174,6 +179,7 @@ class FileReading implements Reading {
   }
 
   async readEmbedded(bytes: Buffer): Promise<void> {
+    if (this.onlyFiles) return this.readFile(bytes);
     const type = signatureType(bytes);
     if (WITHOUT_TEXT.test(type)) this.picture(bytes.length);
     else if (!type.startsWith('font/')) await this.readFile(bytes);

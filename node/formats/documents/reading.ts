@@ -22,11 +22,15 @@ export interface DocumentSink {
   /** Reads an email found at level `depth`. Its attachments are one level deeper. */
   message(bytes: Uint8Array, depth: number): Promise<void> | void;
   /** Called with the media type of the document, and of each file in it. A file is not read if this returns false. */
-  file?(type: string, depth: number): unknown;
+  file?(type: string, depth: number, bytes: Uint8Array): unknown;
+  /** Only the files in the document are of interest, so readers may skip its text. */
+  readonly onlyFiles?: boolean;
 }
 
 /** One file that is being read. */
 export interface Reading {
+  /** See `DocumentSink`. */
+  readonly onlyFiles: boolean;
   write(text: string): void;
   /** Text that even a scan has, such as properties, page headers and the prompts of a template. */
   writeAside(text: string): void;

@@ -8,6 +8,7 @@ import { type Reading, Unreadable } from './reading.ts';
 
 const [STORED, DEFLATED] = [0, 8];
 const ENTRIES_MAX = 20_000;
+const END_RECORD_BYTES = 22;
 
 /** Folders, and metadata files added by Windows and macOS. */
 export const IGNORED_ENTRY = /\/$|(?:^|\/)(?:__MACOSX\/|\._|\.DS_Store$|Thumbs\.db$|desktop\.ini$)/i;
@@ -49,9 +50,16 @@ export async function unpackEntry(packed: Packed, { uncompressedSize }: Entry): 
   return packed.crc32 === null || packed.crc32 === crc32(content) ? content : null;
 }
 
+/** Web applications append line ends or zeros to the files that they send. */
+function withoutPadding(zip: Buffer): Buffer {
+  const record = zip.lastIndexOf('PK\x05\x06');
+  const end = record + END_RECORD_BYTES + zip.readUInt16LE(record + END_RECORD_BYTES - 2);
+  return zip.subarray(end).every((byte) => byte <= 0x20) ? zip.subarray(0, end) : zip;
+}
+
 /** The entries that are not empty folders. Throws if the archive's directory cannot be read. */
 export async function zipEntries(zip: Buffer): Promise<ZipEntry[]> {
-  const archive = await openZip(zip);
+  const archive = await openZip(zip).catch(() => openZip(withoutPadding(zip)));
   if (archive.entryCount > ENTRIES_MAX) throw new Unreadable('too-large');
   async function contentOf(entry: Entry, reading: Pick<Reading, 'unpack'>): Promise<Buffer> {
     if (entry.isEncrypted()) throw new Unreadable('encrypted');

@@ -3,7 +3,7 @@ import type { DocumentLimits } from '#node/formats/documents/reading.ts';
 import { DOCUMENT_MS_MAX, MESSAGE_MS_MAX, WAIT_MS_MAX } from './limits.ts';
 import type { DocumentPort, DocumentRequest, DocumentResult, DocumentTask } from './port.ts';
 
-type ReadDocument = (
+export type ReadDocument = (
   document: Pick<DocumentRequest, 'bytes' | 'isText' | 'depth'>,
   task: DocumentTask,
 ) => Promise<DocumentResult>;

@@ -8,12 +8,13 @@ import { COUNT_MAX, DETECTORS, patternKey, wordListKey } from '#domain/policy/co
 import { UNREADABLE_CAUSES } from '#domain/policy/content/inspection.ts';
 import { programOnlyArguments } from '#node/platform/config/permission-arguments.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
+import { FILE_BYTES_MAX } from './limits.ts';
 import type { DocumentRequest, DocumentResult, Search } from './port.ts';
 
 const READY_MS = 30_000;
 const POLL_MS = 50;
 const TYPES_MAX = 100;
-const RESULT_BYTES_MAX = 16 * 1024 * 1024;
+const RESULT_BYTES_MAX = FILE_BYTES_MAX + 1024 * 1024;
 
 export interface ChildOptions {
   readonly program: string;
@@ -194,6 +195,7 @@ const resultSchema = z.object({
       }),
     )
     .optional(),
+  files: z.array(z.instanceof(Uint8Array)).optional(),
   text: z.string().optional(),
   types: z
     .array(z.string().regex(/^[\w.+-]{1,30}\/[\w.+-]{1,100}$/))
@@ -206,7 +208,8 @@ const resultSchema = z.object({
 function validResult(message: unknown, { task }: DocumentRequest): DocumentResult | null {
   const { data } = resultSchema.safeParse(message);
   if (!data) return null;
-  const { unreadable, left, matches = [], text, types } = data;
+  const { unreadable, left, matches = [], text, types, files } = data;
+  if (task.do === 'check') return files === undefined ? null : { unreadable, left, files };
   if (task.do === 'detect') return types === undefined ? null : { unreadable, left, types };
   if (task.do === 'text') return text === undefined ? null : { unreadable, left, text };
   const isValid =

@@ -14,6 +14,7 @@ import { holdsFiles } from '#node/formats/documents/file-type.ts';
 import { readDocument } from '#node/formats/documents/read-document.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { checkFile } from './check-file.ts';
 import { type PartReader, readArchivedMessage, readFileParts } from './message-parts.ts';
 import type { DocumentRequest, DocumentResult } from './port.ts';
 
@@ -35,6 +36,7 @@ async function matcherOf(query: ContentQuery): Promise<ContentMatcher> {
 async function respond(request: DocumentRequest): Promise<DocumentResult> {
   const { task, limits: left } = request;
   if (task.do === 'detect') return listTypes(request);
+  if (task.do === 'check') return checkFile(request, task.memberBytesMax);
   if (task.do === 'text') {
     let text = '';
     const write = (chunk: string): void => {

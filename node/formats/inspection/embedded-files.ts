@@ -12,7 +12,7 @@ export interface SeparatedText {
   readonly unreadable?: UnreadableCause | undefined;
 }
 
-const MAY_EMBED = /^(?:begin[ -]|=ybegin |\(This file must|-----BEGIN PGP MESSAGE)/m;
+export const MAY_EMBED = /^(?:begin[ -]|=ybegin |\(This file must|-----BEGIN PGP MESSAGE)/m;
 
 export function withoutEncodedFiles(whole: string): SeparatedText {
   if (!MAY_EMBED.test(whole)) return { text: whole, files: [] };

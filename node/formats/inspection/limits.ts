@@ -20,3 +20,12 @@ export const messageLimits = (): DocumentLimits => ({
   characters: 60_000_000,
   depthMax: 8,
 });
+
+/** For the check before a virus scan, which extracts no text. docs/guides/virus-scanning.md lists them. */
+export const CHECKED_FILE_BYTES_MAX = 128 * MB;
+export const checkLimits = (): DocumentLimits => ({
+  unpackedBytes: 400 * MB,
+  files: 10_000,
+  characters: 0,
+  depthMax: 16,
+});

@@ -13,7 +13,8 @@ export interface Search {
 export type DocumentTask =
   | { readonly do: 'count'; readonly searches: readonly Search[] }
   | { readonly do: 'text'; readonly charactersMax: number }
-  | { readonly do: 'detect' };
+  | { readonly do: 'detect' }
+  | { readonly do: 'check'; readonly memberBytesMax: number };
 
 export interface DocumentRequest {
   readonly task: DocumentTask;
@@ -40,6 +41,8 @@ export interface DocumentResult {
   readonly text?: string | undefined;
   /** For `detect`: the type of the file, then those of the files in it, each once. */
   readonly types?: readonly string[] | undefined;
+  /** For `check`: the files in it that a virus scanner needs to get decoded, such as messages. They are not checked yet. */
+  readonly files?: readonly Uint8Array[] | undefined;
 }
 
 export interface DocumentResponse extends DocumentResult {

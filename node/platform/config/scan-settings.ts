@@ -58,6 +58,10 @@ export const scannerName = ({ type, server, socket }: Scanner): string =>
 export const sizeLimitOf = ({ type, sizeBytesMax }: Scanner): number =>
   sizeBytesMax ?? TYPES[type].sizeBytesMax;
 
+/** How much it reads of a file in an archive. An ICAP server's limit is on the request, not on the engine behind it. */
+export const memberSizeLimit = (scanner: Scanner): number =>
+  Math.max(sizeLimitOf(scanner), scanner.type === 'icap' ? TYPES.clamd.sizeBytesMax : 0);
+
 const scanner = scannerFields.superRefine((row, context) => {
   const report = (key: keyof Scanner, message: string): void =>
     context.addIssue({ code: 'custom', path: [key], message });

@@ -1,12 +1,12 @@
 /** Detects, without any keys, how a MIME part is protected and which parts of a message are still protected. */
 
 import { dispositionOf, fileNameOf, isWinmail } from '#domain/formats/mime/attachment.ts';
-import { latin1Text } from '#domain/formats/mime/text.ts';
+import { findLine, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { isActive } from '#domain/mail/disarm-mail.ts';
 import { isUnencryptedArmour } from '#domain/mail/openpgp-structure.ts';
-import { protectionOf } from '#domain/mail/protection-kind.ts';
+import { hasArmourMark, protectionOf } from '#domain/mail/protection-kind.ts';
 import type { LeftClosed } from '#domain/mail/verdict.ts';
 import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
 import type { MailContent } from './content.ts';
@@ -88,11 +88,16 @@ function openPgpFile(part: MailContent): ProtectedPart | null {
   return armour === 'MESSAGE' || isBinary ? { what: 'encrypted', form: 'file' } : null;
 }
 
-/** As in plain text, the armour may follow a greeting. */
-const HTML_OCTETS = 65_536;
+const ARMOUR_IN_HTML = /(?:^|[\n>])[ \t]*-----BEGIN PGP (SIGNED )?MESSAGE-----/;
+/** Cached, because the whole text is searched. */
+const withoutArmour = new WeakSet<MimeEntity>();
 
-function htmlPart(part: MailContent): ProtectedPart | null {
-  const armour = /(?:^|[\n>])[ \t]*-----BEGIN PGP (SIGNED )?MESSAGE-----/.exec(headOf(part, HTML_OCTETS));
+function htmlPart({ octets, entity }: MailContent): ProtectedPart | null {
+  if (withoutArmour.has(entity) || !hasArmourMark(decodedBody(octets, entity))) {
+    withoutArmour.add(entity);
+    return null;
+  }
+  const armour = findLine(decodedBody(octets, entity), ARMOUR_IN_HTML);
   return armour && { what: armour[1] ? 'signed' : 'encrypted', form: 'html' };
 }
 

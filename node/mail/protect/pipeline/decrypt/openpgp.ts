@@ -6,10 +6,11 @@ import { inspect, lineEndsToCrlf } from '#domain/formats/mime/findings.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { type Octets, octetsOf, replayed, windowOf } from '#domain/formats/mime/octets.ts';
 import { isContentField } from '#domain/formats/mime/split-header.ts';
-import { asciiBytes, bufferOver, gather, latin1Text } from '#domain/formats/mime/text.ts';
+import { gather, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
 import { charsetOf } from '#domain/mail/bare-text.ts';
+import { hasArmourMark } from '#domain/mail/protection-kind.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
@@ -145,19 +146,6 @@ export async function verifyPgpSigned(mail: MailContent, context: UnwrapContext)
     layer = await verified(replayed(() => lineEndsToCrlf(octets.chunks())));
   }
   return signedPart(mail, boundToSender(layer, context), octets, context);
-}
-
-const ARMOUR_MARK = asciiBytes('-----BEGIN PGP ');
-
-function hasArmourMark(pieces: Iterable<Uint8Array>): boolean {
-  const { length } = ARMOUR_MARK;
-  let seam: Buffer = Buffer.alloc(0);
-  for (const piece of pieces) {
-    seam = Buffer.concat([seam.subarray(-length), piece.subarray(0, length)]);
-    if (seam.indexOf(ARMOUR_MARK) >= 0 || bufferOver(piece).indexOf(ARMOUR_MARK) >= 0) return true;
-    if (piece.length > length) seam = Buffer.from(piece.subarray(-length));
-  }
-  return false;
 }
 
 /** Handles armour in a text body. The body counts as wholly signed or encrypted only if it contains nothing else. */

@@ -55,7 +55,7 @@ export async function ownerCopy(
   const { plans } = await decideWithScan(
     withoutDelegates(mail),
     (known) => ({ plans: planMail(known, ruleSetFor) }),
-    ports.settings,
+    ports,
   );
   waitForDirectory(plans, mail.header.session.receivedAtMs, Date.now());
   const { rule, end, copies, reasons } = plans[0] as RecipientPlan;

@@ -34,7 +34,7 @@ export async function planDelivery(
   const decided = await decideWithScan(
     await withTlsFacts(mail, policyContext, ports),
     (known) => decideMail(known, policyContext, ports.settings.recordsDecisions),
-    ports.settings,
+    ports,
   );
   let plans = keepQuarantined(decided.plans, ports.left);
   const { clockDoubt, clockSlackMs = 0 } = policyContext.facts;

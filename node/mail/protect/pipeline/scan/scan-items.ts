@@ -2,7 +2,8 @@
  * What the scanners get of a message: the message itself, and every file in it as the gateway decodes it.
  *
  * A scanner's own MIME parser misses what mail clients show. ClamAV, for example, ignores the second part of a multipart/signed, and
- * an attached message that begins with a field it does not know.
+ * an attached message that begins with a field it does not know. It also calls many files clean that it could not open, so the
+ * document reader checks archives and documents.
  */
 
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
@@ -10,28 +11,61 @@ import { encodeBase64 } from '#domain/formats/mime/base64.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { joinOctets, type Octets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
 import { hasPartInEpilogue } from '#domain/formats/mime/stray-text.ts';
-import { asciiBytes, bufferOver, gather, latin1Text } from '#domain/formats/mime/text.ts';
-import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
+import { asciiBytes, bufferOver, findLine, gather, latin1Text } from '#domain/formats/mime/text.ts';
+import { decodedBody, decodedPrefix, hasUnknownEncoding } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { TnefError } from '#domain/formats/tnef/byte-cursor.ts';
 import type { OutlookMessage } from '#domain/formats/tnef/outlook-message.ts';
 import { newTnefBudget, readTnef } from '#domain/formats/tnef/read-tnef.ts';
+import { signedCmsContent } from '#domain/mail/cms-structure.ts';
+import { cmsKindOf, cmsKindOfStart } from '#domain/mail/protection-kind.ts';
+import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import type { UnscannableCause } from '#domain/policy/scan-result.ts';
 import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
 import { readSigned } from '#node/formats/crypto/cms/read-signed.ts';
-import { signatureType } from '#node/formats/documents/file-type.ts';
-import { calendarContent, isCalendarOrCard, unfolded } from '#node/formats/inspection/embedded-files.ts';
+import {
+  isArchive,
+  isCiphertext,
+  SIGNATURE_BYTES,
+  signatureType,
+} from '#node/formats/documents/file-type.ts';
+import { budgetedReader, type ReadDocument } from '#node/formats/inspection/document-budget.ts';
+import {
+  calendarContent,
+  isCalendarOrCard,
+  MAY_EMBED,
+  type SeparatedText,
+  unfolded,
+  withoutEncodedFiles,
+} from '#node/formats/inspection/embedded-files.ts';
+import { CHECKED_FILE_BYTES_MAX, checkLimits } from '#node/formats/inspection/limits.ts';
+import type { DocumentPort } from '#node/formats/inspection/port.ts';
+import { memberSizeLimit, type Scanner, sizeLimitOf } from '#node/platform/config/scan-settings.ts';
 import { sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 import { entityOf, type MailContent, wellFormed } from '../content/content.ts';
 import { headOf, protectedPart } from '../content/protected-part.ts';
 import { FileBatches } from './file-batches.ts';
 
-const HEAD_BYTES = 4096;
 const PARTS_MAX = 5000;
 /** Each level of wrapping is read again. The budget is a multiple of the message's size, and room for decompression. */
 const READINGS_MAX = 8;
 const DECOMPRESSED_BYTES_MAX = 100 * 1024 * 1024;
+/** The types, besides archives, that can be encrypted or contain files. */
+const DOCUMENT = /^application\/(?:pdf|rtf|mbox|x-ole-storage|vnd\.oasis\..*)$|[/+]xml$/;
+const FILE_IN_HTML = /data:(?!image\/(?:png|jpeg|gif);)[^,]{0,200};base64,/i;
+/** The reader recognises HTML by its first tag, which the text of a message may lack. */
+const HTML_START = asciiBytes('<html>');
+/** The first byte of what `gpg --sign` writes (RFC 9580 §5.6). */
+const COMPRESSED_PACKET = [0xa0, 0xa1, 0xa2, 0xa3, 0xc8];
+const CAUSES: Readonly<Record<UnreadableCause, UnscannableCause>> = {
+  encrypted: 'encrypted',
+  'too-large': 'too-large',
+  'too-deep': 'too-large',
+  damaged: 'unsupported',
+  unsupported: 'unsupported',
+  'no-text': 'unsupported',
+};
 
 export interface ScanItems {
   /** Each is a message. The first is the original. */
@@ -40,16 +74,26 @@ export interface ScanItems {
   readonly unscannable: UnscannableCause | null;
 }
 
-/** A part that is larger than `partBytesMax` is not decoded, because no scanner would take it. */
-export async function scanItemsOf(
-  mail: MailContent,
-  scratchFolder: string,
-  partBytesMax: number,
-): Promise<ScanItems> {
-  const unpacker = new Unpacker(mail, scratchFolder, partBytesMax);
+interface UnpackPorts {
+  readonly scratchFolder: string;
+  readonly scanners: readonly Scanner[];
+  readonly documents: DocumentPort;
+  readonly signal?: AbortSignal;
+}
+
+/** Rejects with the code `unavailable` if a file has to be opened and no process can read it. */
+export async function scanItemsOf(mail: MailContent, ports: UnpackPorts): Promise<ScanItems> {
+  const unpacker = new Unpacker(mail, ports);
   await unpacker.run();
-  const files = [...entitiesOf(mail.entity)].every(isPlainBody) ? [] : unpacker.files.messages();
+  const isPlain = !unpacker.hasInnerFiles && [...entitiesOf(mail.entity)].every(isPlainBody);
+  const files = isPlain ? [] : unpacker.files.messages();
   return { messages: [recognisable(mail.octets), ...files], unscannable: unpacker.unscannable };
+}
+
+/** Every type of scanner gets the message, but it may be any one of that type. */
+function largestMemberRead(scanners: readonly Scanner[]): number {
+  const types = [...Map.groupBy(scanners, ({ type }) => type).values()];
+  return Math.max(0, ...types.map((fallbacks) => Math.min(...fallbacks.map(memberSizeLimit))));
 }
 
 /** A message that has only such parts is scanned once. */
@@ -63,19 +107,30 @@ class Unpacker {
   readonly files: FileBatches;
   unscannable: UnscannableCause | null = null;
   readonly #scratchFolder: string;
+  /** A larger part is not decoded, because no scanner would take it. */
   readonly #partBytesMax: number;
+  readonly #memberBytesMax: number;
+  readonly #readDocument: ReadDocument;
+  readonly #signal: AbortSignal | undefined;
   /** Grows while it is read. */
   readonly #messages: MailContent[];
   readonly #tnef = newTnefBudget();
   #partsLeft = PARTS_MAX;
   #bytesLeft: number;
 
-  constructor(mail: MailContent, scratchFolder: string, partBytesMax: number) {
+  constructor(mail: MailContent, { scratchFolder, scanners, documents, signal }: UnpackPorts) {
     this.files = new FileBatches(scratchFolder);
     this.#scratchFolder = scratchFolder;
-    this.#partBytesMax = partBytesMax;
+    this.#partBytesMax = Math.max(0, ...scanners.map(sizeLimitOf));
+    this.#memberBytesMax = largestMemberRead(scanners);
+    this.#readDocument = budgetedReader(documents, checkLimits());
+    this.#signal = signal;
     this.#messages = [mail];
     this.#bytesLeft = READINGS_MAX * mail.octets.sizeBytes + DECOMPRESSED_BYTES_MAX;
+  }
+
+  get hasInnerFiles(): boolean {
+    return this.#messages.length > 1;
   }
 
   async run(): Promise<void> {
@@ -93,8 +148,11 @@ class Unpacker {
     if (protection?.what === 'encrypted') this.#cannotRead('encrypted');
     if (entity.children.length === 0) {
       if (entity.end - entity.bodyStart > this.#partBytesMax) return this.#cannotRead('too-large');
+      if (hasUnknownEncoding(entity)) this.#cannotRead('unsupported');
       this.files.add(decodedBody(octets, entity), entity.end - entity.bodyStart, type === 'text/html');
-      const isWrapper = protection?.what !== 'encrypted' && /^(?:cms|file)$/.test(protection?.form ?? '');
+      const isWrapper =
+        /^(?:cms|file)$/.test(protection?.form ?? '') &&
+        /^(?:signed|compressed)$/.test(cmsKindOf(octets, entity));
       return isWrapper ? this.#unwrap(part) : this.#readContainer(part);
     }
     if (type.startsWith('multipart/') && hasPartInEpilogue(octets, entity)) this.#cannotRead('unsupported');
@@ -105,27 +163,55 @@ class Unpacker {
       else await this.#readPart({ octets, entity: child });
   }
 
-  #readContainer(part: MailContent): void {
+  async #readContainer(part: MailContent): Promise<void> {
     const { octets, entity } = part;
-    if (isPlainBody(entity)) return;
     const label = entity.contentType.value;
-    const head = Buffer.from(headOf(part, HEAD_BYTES), 'latin1');
+    const name = fileNameOf(entity);
+    const head = Buffer.from(headOf(part, SIGNATURE_BYTES), 'latin1');
     const type = signatureType(head);
+    const cms = cmsKindOfStart(head);
     const whole = (): Buffer => bufferOver(gather(decodedBody(octets, entity)));
-    const isMessage = /^message\/(?:rfc822|global)$/.test(label) || /\.eml$/i.test(fileNameOf(entity));
+    const isMessage = /^message\/(?:rfc822|global)$/.test(label) || /\.eml$/i.test(name);
     const isEncodedMultipart = label.startsWith('multipart/') && entity.defects.includes('encoded-composite');
-    if (label === 'message/partial' || isEncodedMultipart) this.#cannotRead('unsupported');
+    const isCompressedOpenPgp = /\.(?:pgp|gpg)$/i.test(name) && COMPRESSED_PACKET.includes(head[0] ?? 0);
+    if (label === 'message/partial' || isEncodedMultipart || isCompressedOpenPgp)
+      this.#cannotRead('unsupported');
+    else if (isCiphertext(type)) this.#cannotRead('encrypted');
     else if (type === 'application/vnd.ms-tnef') this.#readWinmail(whole());
-    else if (isCalendarOrCard(head))
-      for (const { name, bytes } of calendarContent(latin1Text(unfolded(whole()))).files)
-        this.#addFile(name, [bytes]);
-    else if (isMessage || type === 'message/rfc822')
+    else if (cms === 'compressed' || (cms === 'signed' && signedCmsContent([whole()])))
+      await this.#unwrap(part);
+    else if (isCalendarOrCard(head)) this.#addEmbedded(calendarContent(latin1Text(unfolded(whole()))));
+    else if (isArchive(type) || DOCUMENT.test(type)) await this.#check(whole());
+    else if (isMessage || (type === 'message/rfc822' && !isPlainBody(entity)))
       this.#addMessage(this.#stored(decodedBody(octets, entity)));
+    else if (type === 'text/html' || label === 'text/html') {
+      if (findLine(decodedBody(octets, entity), FILE_IN_HTML))
+        await this.#check(Buffer.concat([HTML_START, whole()]));
+    } else if (type.startsWith('text/') && findLine(decodedBody(octets, entity), MAY_EMBED))
+      this.#addEmbedded(withoutEncodedFiles(latin1Text(whole())));
+  }
+
+  async #check(bytes: Buffer): Promise<void> {
+    if (bytes.length > CHECKED_FILE_BYTES_MAX) return this.#cannotRead('too-large');
+    const { unreadable, files = [] } = await this.#readDocument(
+      { bytes, isText: false, depth: 0 },
+      { do: 'check', memberBytesMax: this.#memberBytesMax },
+    );
+    this.#signal?.throwIfAborted();
+    for (const cause of unreadable) this.#cannotRead(CAUSES[cause]);
+    for (const file of files) this.#addFile('', [file]);
+  }
+
+  #addEmbedded({ files, unreadable }: SeparatedText): void {
+    if (unreadable) this.#cannotRead(CAUSES[unreadable]);
+    for (const { name, bytes } of files) this.#addFile(name, [bytes]);
   }
 
   #readWinmail(bytes: Buffer): void {
-    const read = ({ html, files }: OutlookMessage): void => {
-      if (html) this.files.add([html.octets], html.octets.length, true);
+    const read = ({ text, html, files, objects }: OutlookMessage): void => {
+      this.#addEmbedded(withoutEncodedFiles(text));
+      if (html) this.#addFile('', [html.octets], 'text/html');
+      for (const object of objects) this.#addFile('', [object]);
       for (const file of files)
         if (file.kind === 'message') read(file.message);
         else this.#addFile(file.name, [file.octets]);
@@ -141,10 +227,7 @@ class Unpacker {
   /** Takes the content out of an opaque signature or S/MIME compression. */
   async #unwrap(part: MailContent): Promise<void> {
     const type = cmsTypeOf(decodedPrefix(part.octets, part.entity));
-    if (type !== 'signed' && type !== 'compressed') {
-      if (headOf(part, HEAD_BYTES).includes('-----BEGIN PGP MESSAGE-----')) this.#cannotRead('unsupported');
-      return;
-    }
+    if (type !== 'signed' && type !== 'compressed') return this.#cannotRead('unsupported');
     const scratch = sealedScratch(this.#scratchFolder);
     const source = { cms: decodedBody(part.octets, part.entity), onContent: scratch.write };
     const bytesMax = Math.min(DECOMPRESSED_BYTES_MAX, Math.max(0, this.#bytesLeft));
@@ -167,8 +250,8 @@ class Unpacker {
   }
 
   /** The file may be a container too, so it becomes a message with one part. Only its extension matters. */
-  #addFile(name: string, pieces: Iterable<Uint8Array>): void {
-    const header = `Content-Type: application/octet-stream; name=file${/\.\w{1,9}$/.exec(name) ?? ''}\r\nContent-Transfer-Encoding: base64\r\n\r\n`;
+  #addFile(name: string, pieces: Iterable<Uint8Array>, type = 'application/octet-stream'): void {
+    const header = `Content-Type: ${type}; name=file${/\.\w{1,9}$/.exec(name) ?? ''}\r\nContent-Transfer-Encoding: base64\r\n\r\n`;
     this.#addMessage(joinOctets([octetsOf(asciiBytes(header)), this.#stored(encodeBase64(pieces))]));
   }
 

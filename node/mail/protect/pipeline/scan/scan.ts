@@ -3,9 +3,9 @@
 import type { OpenedMail, Version } from '#domain/mail/stages.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { needsScan } from '#domain/policy/plan-scan.ts';
-import { sizeLimitOf } from '#node/platform/config/scan-settings.ts';
+import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { type ScanClient, scanClient } from '#node/platform/fetch/scanners/client.ts';
-import type { PipelineSettings } from '../contracts/ports.ts';
+import type { PipelinePorts } from '../contracts/ports.ts';
 import { ScanPending, scanMessage } from './scan-message.ts';
 
 /** Half of the large messages that a worker takes, so that a silent scanner leaves room for mail that needs no scan. */
@@ -14,6 +14,8 @@ const SCANS_MAX = 4;
 const STALLED_MS = 2000;
 const DEFAULT_TIMEOUT_MS = 90_000;
 
+type ScanStagePorts = Pick<PipelinePorts, 'settings' | 'callMain'>;
+
 let client: ScanClient | null = null;
 const running = new Set<Promise<unknown>>();
 
@@ -21,15 +23,15 @@ const running = new Set<Promise<unknown>>();
 export async function decideWithScan<Decided extends { readonly plans: readonly RecipientPlan[] }>(
   mail: OpenedMail,
   decide: (mail: OpenedMail) => Decided,
-  settings: PipelineSettings,
+  ports: ScanStagePorts,
 ): Promise<Decided> {
   const decided = decide(mail);
   const wanted = decided.plans.filter(needsScan);
   if (wanted.length === 0) return decided;
   const abandoned = new AbortController();
-  const scanning = whenFree(() => scanVersions(mail, wanted, settings, abandoned.signal));
+  const scanning = whenFree(() => scanVersions(mail, wanted, ports, abandoned.signal));
   try {
-    const timeoutMs = settings.scanning?.timeoutMs ?? DEFAULT_TIMEOUT_MS;
+    const timeoutMs = ports.settings.scanning?.timeoutMs ?? DEFAULT_TIMEOUT_MS;
     return decide(await within(timeoutMs, scanning, 'the scan takes too long'));
   } finally {
     abandoned.abort(); // The spooled file is about to be closed.
@@ -47,24 +49,30 @@ async function whenFree<T>(scan: () => Promise<T>): Promise<T> {
 async function scanVersions(
   mail: OpenedMail,
   plans: readonly RecipientPlan[],
-  { layout, scanning }: PipelineSettings,
+  { settings: { layout, scanning }, callMain }: ScanStagePorts,
   signal: AbortSignal,
 ): Promise<OpenedMail> {
   client ??= scanClient(layout);
-  const ports = { client, signal, scanners: scanning?.scanners ?? [] };
+  const documents: DocumentPort = (request) => callMain('readDocuments', request);
+  const ports = {
+    client,
+    signal,
+    documents,
+    scratchFolder: layout.scratch,
+    scanners: scanning?.scanners ?? [],
+  };
   const { scanItemsOf } = await import('./scan-items.ts');
-  const partBytesMax = Math.max(0, ...ports.scanners.map(sizeLimitOf));
   const { envelope, session } = mail.header;
   const recipientFacts = new Map(mail.recipientFacts);
   const versionOf = ({ recipient }: RecipientPlan): Version | undefined => mail.versions.get(recipient);
   for (const [version, group] of Map.groupBy(plans, versionOf)) {
     signal.throwIfAborted();
     const recipients = group.map(({ recipient }) => recipient);
-    const items = await scanItemsOf(version ?? mail, layout.scratch, partBytesMax);
+    const items = await scanItemsOf(version ?? mail, ports);
     // A copy that is not decrypted also has what decryption leaves out, such as unsigned parts.
     const keepsOriginal =
       version?.opened && group.some(({ copies }) => copies.some(({ decrypt }) => !decrypt));
-    const original = keepsOriginal ? (await scanItemsOf(mail, layout.scratch, partBytesMax)).messages : [];
+    const original = keepsOriginal ? (await scanItemsOf(mail, ports)).messages : [];
     const { peerAddress, helo, zone } = session;
     const scan = await scanMessage(
       { ...items, messages: [...items.messages, ...original] },

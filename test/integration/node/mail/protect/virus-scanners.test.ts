@@ -3,15 +3,16 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { after, before, describe, it, type TestContext } from 'node:test';
-import { gzipSync } from 'node:zlib';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { documentProcesses } from '#node/formats/inspection/document-processes.ts';
 import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
 import { scanItemsOf } from '#node/mail/protect/pipeline/scan/scan-items.ts';
 import { scanMessage } from '#node/mail/protect/pipeline/scan/scan-message.ts';
-import { scanSettings, sizeLimitOf } from '#node/platform/config/scan-settings.ts';
+import { scanSettings } from '#node/platform/config/scan-settings.ts';
 import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { scanClient } from '#node/platform/fetch/scanners/client.ts';
 import { serveScanners } from '#node/platform/fetch/scanners/scanners.ts';
@@ -29,6 +30,7 @@ import {
   VIRUS_NAME,
 } from '../../../../support/gateway/virus-scanners.ts';
 
+const readers = documentProcesses();
 let clamd: ScannerProgram;
 let icap: ScannerProgram;
 let rspamd: ScannerProgram;
@@ -44,6 +46,7 @@ before(async () => {
 after(async () => {
   await Promise.all([rspamd, icap, clamd].map((program) => program?.remove()));
   bob?.remove();
+  await readers.stop();
 });
 
 const SCANNERS = {
@@ -82,7 +85,7 @@ async function connectTo(t: TestContext, ...rows: object[]) {
   async function scan(entity: string) {
     const mail = entityOf(octetsOf(Buffer.from(`X-First: 1\r\nSubject: Results\r\n${entity}`, 'latin1')));
     assert.ok(mail);
-    const items = await scanItemsOf(mail, clamd.folder, Math.max(...scanners.map(sizeLimitOf)));
+    const items = await scanItemsOf(mail, { scratchFolder: clamd.folder, scanners, documents: readers.read });
     const { scanners: _, ...findings } = await scanMessage(items, envelope, { scanners, client });
     return findings;
   }
@@ -210,6 +213,11 @@ describe("a file that ClamAV's own parser misses", () => {
     'the epilogue of an attached message': mixed(
       `Content-Type: message/rfc822\r\n\r\nThread-Topic: Results\r\n${multipart('related', '\r\nHello\r\n')}--related\r\n${infected}`,
     ),
+    'a message in an archive': mixed(file('a.gz', gzipSync(forwarded))),
+    'winmail.dat in an archive': mixed(file('a.gz', gzipSync(winmail))),
+    'an XML invoice': mixed(
+      file('a.xml', `<invoice>${Buffer.concat([packed, packed, packed]).toString('base64')}</invoice>`),
+    ),
     'the place of a signature': multipart('signed', '\r\nHello\r\n', infected),
     'an invitation': mixed(`Content-Type: text/calendar\r\n\r\n${calendar}`),
     'base64 with padding in the middle': mixed(`${file('a.gz', '')}${pieces.join('\r\n')}\r\n`),
@@ -229,6 +237,96 @@ describe("a file that ClamAV's own parser misses", () => {
     const { scan } = await connectTo(t, SCANNERS['clamd by TCP']());
     const fragment = `Content-Type: message/partial; id=a; number=1\r\n\r\n${infected}`;
     assert.deepEqual(await scan(fragment), { unscannable: 'unsupported' });
+  });
+});
+
+describe('a file that ClamAV calls clean', () => {
+  const FIXTURES = new URL('../../../../support/fixtures/documents/', import.meta.url);
+  const fixture = (name: string): Buffer => readFileSync(new URL(name, FIXTURES));
+  /** Runs a program that makes the file `OUT` from the file `in`. */
+  function convert(content: Buffer | string, program: string, ...args: string[]): Buffer {
+    const output = `${bob.folder}/${randomBytes(4).toString('hex')}.out`;
+    writeFileSync(`${bob.folder}/in`, content);
+    execFileSync(
+      program,
+      args.map((arg) => (arg === 'OUT' ? output : arg)),
+      { cwd: bob.folder },
+    );
+    return readFileSync(output);
+  }
+  const pack = (content: Buffer | string, ...options: string[]): Buffer =>
+    convert(content, '7z', 'a', ...options, 'OUT', 'in');
+  const zip = (content: Buffer | string): Buffer => pack(content, '-tzip');
+  const locked = fixture('locked.doc');
+  const armour = '-----BEGIN PGP MESSAGE-----\r\n\r\njA0ECQMCAAAAAAAAAAD/\r\n-----END PGP MESSAGE-----\r\n';
+  const thread = '> an earlier line of a long thread\r\n'.repeat(6000);
+  const attached = (bytes: Buffer | string): string => mixed(file('a.bin', bytes));
+  const CASES = {
+    encrypted: {
+      'a Word file': () => attached(locked),
+      'an Excel file': () => attached(fixture('locked.xls')),
+      'an OpenDocument file': () => attached(fixture('locked.odt')),
+      'a document in nested archives': () => attached(gzipSync(pack(zip(locked), '-ttar'))),
+      'a document in an archived message': () => attached(zip(attached(locked))),
+      'a document in a PDF': () =>
+        attached(
+          convert(locked, 'qpdf', `${FIXTURES.pathname}letter.pdf`, '--add-attachment', 'in', '--', 'OUT'),
+        ),
+      'a document that is labelled as a signature': () =>
+        attached(locked).replace('octet-stream', 'pgp-signature'),
+      'a document that is named as a message': () => mixed(file('a.eml', locked)),
+      'a document in a link': () =>
+        `Content-Type: text/html\r\n\r\nSee <a href="data:application/msword;base64,${locked.toString('base64')}">a</a>`,
+      'a document in the text': () =>
+        `\r\nbegin-base64 644 a.doc\r\n${locked.toString('base64')}\r\n====\r\n`,
+      'the output of openssl enc': () =>
+        attached(bob.run(['enc', '-aes256', '-pbkdf2', '-k', 'secret'], VIRUS)),
+      'OpenPGP below a long text': () => `\r\n${thread}${armour}`,
+      'OpenPGP below long HTML': () => `Content-Type: text/html\r\n\r\n${thread}<pre>${armour}`,
+      'OpenPGP below a long text in a file': () => mixed(file('a.asc', thread + armour)),
+    },
+    'too-large': {
+      'a large member of an archive': () => attached(zip(Buffer.alloc(1_100_000))),
+      'a large member of a nested archive': () => attached(zip(zip(Buffer.alloc(1_100_000)))),
+    },
+    unsupported: {
+      'a ZIP file with a rare compression method': () => attached(pack(VIRUS.repeat(9), '-tzip', '-mm=PPMd')),
+      'a 7z file with a rare compression method': () => attached(pack(VIRUS.repeat(9), '-t7z', '-m0=BZip2')),
+      'a Zstandard file': () => attached(zstdCompressSync(thread)),
+      'a truncated archive': () => attached(zip(thread).subarray(0, 200)),
+      'an unknown transfer encoding': () => attached('text').replace('base64', 'x-gzip64'),
+    },
+  };
+  for (const [unscannable, cases] of Object.entries(CASES))
+    for (const [what, entity] of Object.entries(cases))
+      it(`is unscannable (${unscannable}): ${what}`, async (t) => {
+        const { scan } = await connectTo(t, { ...SCANNERS['clamd by TCP'](), sizeBytesMax: 1_000_000 });
+        assert.deepEqual(await scan(entity()), { unscannable });
+      });
+
+  it('is clean if it is an ordinary file', async (t) => {
+    const { scan } = await connectTo(t, SCANNERS['clamd by TCP']());
+    const names = readdirSync(FIXTURES).filter((name) => !name.startsWith('locked'));
+    const files = {
+      ...Object.fromEntries(names.map((name) => [name, fixture(name)])),
+      'a program in an archive': zip(readFileSync('/bin/true')),
+      'a padded document': Buffer.concat([fixture('letter.docx'), Buffer.from('\r\n')]),
+      'a flawed PDF': fixture('letter.pdf').subarray(0, -100),
+      'a PDF that forbids changes': convert(
+        fixture('letter.pdf'),
+        'qpdf',
+        '--encrypt',
+        '',
+        'owner',
+        '256',
+        '--',
+        'in',
+        'OUT',
+      ),
+    };
+    for (const [name, bytes] of Object.entries(files))
+      assert.deepEqual(await scan(attached(bytes)), {}, name);
+    assert.deepEqual(await scan(`Content-Transfer-Encoding: 8-bit\r\n\r\n${thread}`), {});
   });
 });
 
@@ -258,6 +356,42 @@ describe('a scanner that responds', () => {
 });
 
 describe('only rspamd', () => {
+  async function configured(t: TestContext, options: object, port = clamd.port) {
+    const program = await runRspamd({ port }, options);
+    t.after(() => program.remove());
+    return { ...SCANNERS.rspamd(), server: `http://127.0.0.1:${program.port}` };
+  }
+  const harmless = mixed(file('a.txt', 'text'));
+
+  for (const [how, options] of Object.entries({
+    'a pattern renames it': { rule: 'patterns { OWN = "^Sealgate.Test.Virus"; }' },
+    'a composite replaces it': { sections: 'composites { OWN { expression = "CLAM_VIRUS"; score = 1; } }' },
+  }))
+    it(`reports a finding if ${how}`, async (t) => {
+      const { scan } = await connectTo(t, await configured(t, options));
+      assert.deepEqual(await scan(harmless), {});
+      assert.deepEqual(await scan(mixed(file('a.exe', VIRUS))), {
+        virus: "reported by rspamd's antivirus module",
+      });
+    });
+
+  it('gives no result if a composite hides the failure of its scanner', async (t) => {
+    const sections = 'composites { OWN { expression = "CLAM_VIRUS_FAIL"; score = 1; } }';
+    const { scan } = await connectTo(t, await configured(t, { sections }, await freePort()));
+    await assert.rejects(scan(harmless), { code: 'unavailable' });
+  });
+
+  it('does not count as a virus scanner while it misses the test file', async (t) => {
+    const row = await configured(t, { plugin: 'trie' });
+    const alone = await connectTo(t, row);
+    alone.check();
+    assert.deepEqual(await alone.scan(harmless), { unscannable: 'skipped' });
+    assert.ok((await alone.client.status())[0]?.weaknesses.includes('eicar'));
+    const both = await connectTo(t, row, SCANNERS['clamd by TCP']());
+    both.check();
+    assert.deepEqual(await both.scan(harmless), {});
+  });
+
   it('reports spam, and that it then skipped the virus check', async (t) => {
     const { scan } = await connectTo(t, SCANNERS['clamd by TCP'](), SCANNERS.rspamd());
     const gtube = 'XJS*C4JDBQADN1.NSBN3*2IDNEN*GTUBE-STANDARD-ANTI-UBE-TEST-EMAIL*C.34X';
