@@ -4,8 +4,9 @@
  * Decoding is deliberately lenient: whatever some mail client would decode must be decoded here too. A word with an
  * unknown charset or malformed text is left as it is.
  */
-import { Buffer } from 'node:buffer';
-import { latin1Text } from './text.ts';
+import { Buffer, isUtf8 } from 'node:buffer';
+import { encodingOf } from '#domain/kernel/text/decode-text.ts';
+import { bufferOver, latin1Text } from './text.ts';
 
 /**
  * RFC 2047 §2: charset, `*language` (RFC 2231 §5) ignored, encoding, text. Some programs leave a `?` in the text unencoded.
@@ -55,10 +56,12 @@ function textOf(run: Run | null, unknown: UnknownCharset): string {
   return decodeCharset(run.charset, bytes) ?? unknown(run.charset, bytes) ?? run.raw;
 }
 
-/** Decodes a charset that the platform lacks but a mail client may support: UTF-7 (RFC 2152), otherwise as Latin-1. */
-export function decodeLeniently(charset: string, bytes: Uint8Array): string {
-  const text = latin1Text(bytes);
-  if (!/utf-?7/.test(charset)) return text;
+/** For a charset that the platform lacks but a mail client may support. Most agree with Latin-1 on ASCII. */
+export const decodeLeniently = (_charset: string, bytes: Uint8Array): string => latin1Text(bytes);
+
+/** RFC 2152. Bytes outside ASCII are not allowed, but occur in mislabelled text. */
+function decodeUtf7(bytes: Uint8Array): string {
+  const text = bufferOver(bytes).toString(isUtf8(bytes) ? 'utf8' : 'latin1');
   return text.replace(/\+([A-Za-z0-9+/]*)-?/g, (_, base64: string) => {
     const utf16 = Buffer.from(base64, 'base64');
     return base64 === ''
@@ -86,12 +89,23 @@ const standardLabel = (charset: string): string =>
 
 /** Returns null if the charset is unknown. */
 export function decodeCharset(charset: string, bytes: Uint8Array): string | null {
+  if (/utf[-_]?7\s*$/i.test(charset)) return decodeUtf7(bytes);
+  // These labels leave the byte order open (RFC 2781 §4.3), but the platform takes them for little-endian.
+  const isBigEndian = /^(?:utf-16|unicode|.*ucs-2)$/i.test(charset) && encodingOf(bytes) === 'utf-16be';
   try {
-    const decoder = new TextDecoder(standardLabel(charset));
+    const decoder = new TextDecoder(isBigEndian ? 'utf-16be' : standardLabel(charset));
     return decoder.decode(decoder.encoding === 'iso-2022-jp' ? withoutRedundantEscapes(bytes) : bytes);
   } catch {
     return null; // RangeError: the platform does not know the label.
   }
+}
+
+/** False if the charset is unknown, unless the bytes are evidently plain ASCII or UTF-8 under an odd label. */
+export function isDecodable(charset: string, bytes: Uint8Array): boolean {
+  if (charset === '' || decodeCharset(charset, new Uint8Array(0)) !== null) return true;
+  // Wide charsets have zeros. Others switch alphabets with control characters, or give ASCII other meanings.
+  const redefinesAscii = /^hz|646-|^din_|utf-?7/i.test(charset);
+  return !redefinesAscii && isUtf8(bytes) && ![0x00, 0x0e, 0x1b].some((byte) => bytes.includes(byte));
 }
 
 /**

@@ -4,7 +4,7 @@
  * Parsing is lenient because senders are careless; irregularities set `malformed`. The first of duplicate parameters
  * wins.
  */
-import { Buffer } from 'node:buffer';
+import { Buffer, isUtf8 } from 'node:buffer';
 import { decodeCharset } from './encoded-word.ts';
 import { isAscii } from './text.ts';
 
@@ -76,10 +76,10 @@ function joinPieces(list: ReadonlyMap<number, { text: string; extended: boolean 
     bytes.push(piece.extended ? percentDecode(text) : Buffer.from(text, 'utf8'));
   }
   const all = Buffer.concat(bytes);
-  return decodeCharset(charset, all) ?? all.toString('latin1');
+  return decodeCharset(charset, all) ?? all.toString(isUtf8(all) ? 'utf8' : 'latin1');
 }
 
-function percentDecode(text: string): Buffer {
+export function percentDecode(text: string): Buffer {
   const source = Buffer.from(text, 'utf8');
   const out = Buffer.alloc(source.length);
   let n = 0;

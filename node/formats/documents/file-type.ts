@@ -105,6 +105,8 @@ export const isArchive = (type: string): boolean =>
 export const holdsFiles = (type: string): boolean =>
   isArchive(type) || /\/(?:mbox|rfc822|vnd\.ms-outlook)$/.test(type);
 
+export const isMarkup = (type: string): boolean => /^text\/html$|[/+]xml$/.test(type);
+
 export const isCiphertext = (type: string): boolean =>
   /^application\/(?:pgp-encrypted|pkcs7-mime|x-(?:age-encryption|encrypted|microsoft-rpmsg-message))$/.test(
     type,

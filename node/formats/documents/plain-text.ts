@@ -27,14 +27,23 @@ export function textEncodingOf(bytes: Uint8Array): TextEncoding | null {
   return isBinary(head.toString('latin1')) ? null : 'utf-8';
 }
 
+/** The charset that a file names itself. Empty if there is none, or if its bytes already show which one it is. */
+export function declaredCharset(bytes: Buffer, isMarkup: boolean): string {
+  const head = bytes.toString('latin1', 0, HEAD_BYTES);
+  if (/^\+\/v[89+/]/.test(head)) return 'utf-7'; // Its byte-order mark.
+  const [, xml, html] = (isMarkup && DECLARED.exec(head)) || [];
+  return (xml ?? html ?? '').replace(/^utf(?!-?7).*/i, '');
+}
+
 /** `isMarkup`: XML and HTML may declare their charset. Otherwise a line that is not UTF-8 is read as Windows-1252. */
 export function plainText(bytes: Uint8Array, isMarkup = false): string {
   const buffer = bufferOver(bytes);
   const encoding = textEncodingOf(buffer) ?? 'utf-8';
-  if (encoding !== 'utf-8' || isUtf8(buffer)) return new TextDecoder(encoding).decode(buffer);
-  const [, xml, html] = (isMarkup && DECLARED.exec(buffer.toString('latin1', 0, HEAD_BYTES))) || [];
-  const declared = xml ?? html ?? 'utf-8';
-  const decoded = /^utf/i.test(declared) ? null : decodeCharset(declared, buffer);
+  if (encoding !== 'utf-8') return new TextDecoder(encoding).decode(buffer);
+  const declared = declaredCharset(buffer, isMarkup);
+  const isSevenBit = /utf-?7|2022/i.test(declared);
+  if (!isSevenBit && isUtf8(buffer)) return new TextDecoder().decode(buffer);
+  const decoded = declared === '' ? null : decodeCharset(declared, buffer);
   if (decoded !== null) return decoded;
   let text = '';
   for (let at = 0; at < buffer.length; ) {

@@ -2,16 +2,17 @@
  * Reads the text of a file, whose type is recognised by its content. Call it only in a confined process: it counts what it
  * unpacks, but limits on time and memory are the caller's.
  */
+import { isDecodable } from '#domain/formats/mime/encoded-word.ts';
 import { mboxMessages } from '#domain/formats/mime/mbox.ts';
 import { bufferOver } from '#domain/formats/mime/text.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { readGzip, readTar, readZip } from './archives.ts';
 import { compoundType, readCompoundFile } from './compound-document.ts';
-import { isCiphertext, signatureType } from './file-type.ts';
+import { isCiphertext, isMarkup, signatureType } from './file-type.ts';
 import { writeHtmlText } from './html-text.ts';
 import { packageType, readOfficePackage } from './office-package.ts';
 import { readPdf } from './pdf-text.ts';
-import { isBinary, plainText } from './plain-text.ts';
+import { declaredCharset, isBinary, plainText } from './plain-text.ts';
 import {
   causeOf,
   type DocumentLimits,
@@ -66,6 +67,8 @@ export async function readDocument(
   const reading = new FileReading(type, limits, sink, depth);
   try {
     if (depth > limits.depthMax) throw new Unreadable('too-deep');
+    if (isMarkup(type) && !isDecodable(declaredCharset(bufferOver(bytes), true), bytes))
+      reading.unreadable('unsupported');
     await readerOf(signatureType(bytes), type)(bufferOver(bytes), reading);
     if (reading.isScan()) reading.unreadable('no-text');
   } catch (error) {

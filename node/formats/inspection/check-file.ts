@@ -5,15 +5,13 @@
 import { bufferOver } from '#domain/formats/mime/text.ts';
 import { cmsKindOfStart } from '#domain/mail/protection-kind.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
-import { isArchive } from '#node/formats/documents/file-type.ts';
+import { isArchive, isMarkup } from '#node/formats/documents/file-type.ts';
 import { readDocument } from '#node/formats/documents/read-document.ts';
 import { isCalendarOrCard } from './embedded-files.ts';
 import { FILE_BYTES_MAX } from './limits.ts';
 import type { DocumentRequest, DocumentResult } from './port.ts';
 
 const OFFICE_PACKAGE = /openxmlformats|macroenabled|opendocument/;
-/** Scanners do not decode the files in these. */
-const MARKUP = /^text\/html$|[/+]xml$/;
 
 export async function checkFile(
   { bytes, limits: left }: DocumentRequest,
@@ -44,7 +42,8 @@ export async function checkFile(
       const parent = parents[depth - 1];
       if (parent === undefined) return true;
       if (content.length > memberBytesMax) causes.add('too-large');
-      else if (MARKUP.test(parent) || isMailFormat(type, content)) returnFile(content);
+      // Scanners miss files that are encoded into markup or messages.
+      else if (isMarkup(parent) || isMailFormat(type, content)) returnFile(content);
       else return !(OFFICE_PACKAGE.test(parent) && type === 'application/xml');
       return false;
     },

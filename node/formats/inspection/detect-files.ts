@@ -29,6 +29,7 @@ export async function detectFiles(
     limits,
     text() {},
     document() {},
+    unknownCharset() {},
     longText(text) {
       hasUnknown ||= /^(?:begin(?:-base64)? +[0-7]{3,4} |=ybegin |BEGIN:VCALENDAR)/m.test(
         text.toString('latin1'),

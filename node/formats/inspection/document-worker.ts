@@ -107,6 +107,7 @@ async function readInto(
       sink.end();
     },
     unreadable,
+    unknownCharset: () => unreadable('unsupported'),
   };
   if (isText) await reader.text(new TextDecoder().decode(bytes), []);
   else await readFileParts(bytes, depth, reader);

@@ -82,6 +82,9 @@ export async function inspectMessage(
     },
     document,
     longText: document,
+    unknownCharset(places) {
+      this.unreadable('unsupported', places);
+    },
     unreadable(cause, places) {
       for (const [tally, place] of interestedIn(places)) tally.unreadable(place, cause);
     },

@@ -4,14 +4,16 @@
  *
  * The content of a part decides how it is read. Its label decides only where it counts.
  */
+import { isAscii, isUtf8 } from 'node:buffer';
 import { dispositionOf, fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { bodyText } from '#domain/formats/mime/body-text.ts';
-import { decodeEncodedWords, decodeLeniently } from '#domain/formats/mime/encoded-word.ts';
+import { decodeEncodedWords, decodeLeniently, isDecodable } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { percentDecode } from '#domain/formats/mime/parameters.ts';
 import { hasPartInEpilogue } from '#domain/formats/mime/stray-text.ts';
 import { bufferOver, gather } from '#domain/formats/mime/text.ts';
-import { decodedBody } from '#domain/formats/mime/transfer.ts';
+import { decodedBody, hasUnknownEncoding } from '#domain/formats/mime/transfer.ts';
 import { type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 import { TnefError } from '#domain/formats/tnef/byte-cursor.ts';
 import { meetingOf } from '#domain/formats/tnef/meeting.ts';
@@ -22,9 +24,9 @@ import { signedCmsContent } from '#domain/mail/cms-structure.ts';
 import { cmsKindOfStart } from '#domain/mail/protection-kind.ts';
 import type { Place, UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { readCompressed } from '#node/formats/crypto/cms/compressed.ts';
-import { signatureType } from '#node/formats/documents/file-type.ts';
+import { isMarkup, signatureType } from '#node/formats/documents/file-type.ts';
 import { writeHtmlText } from '#node/formats/documents/html-text.ts';
-import { isBinary, plainText } from '#node/formats/documents/plain-text.ts';
+import { declaredCharset, isBinary, plainText } from '#node/formats/documents/plain-text.ts';
 import type { DocumentLimits } from '#node/formats/documents/reading.ts';
 import {
   calendarContent,
@@ -57,6 +59,8 @@ export interface PartReader {
   /** Takes a text that is too long to decode in a worker thread, as a message of its own. */
   longText?(message: Buffer, depth: number, places: Places): Promise<void> | void;
   unreadable(cause: UnreadableCause, places: Places): void;
+  /** A text may have been misread. Unlike an unreadable part, it hides no file. */
+  unknownCharset(places: Places): void;
   /** Called for each attachment, before it is read. */
   file?(file: FoundFile): Promise<void>;
 }
@@ -124,7 +128,23 @@ const isWanted = (places: Places, { reader }: Position): boolean =>
 
 async function readFields({ header }: MimeEntity, keys: RegExp, places: Places, at: Position): Promise<void> {
   for (const { key, value } of header.fields)
-    if (keys.test(key)) await at.reader.text(decodeEncodedWords(value, decodeLeniently), places);
+    if (keys.test(key)) await at.reader.text(decodeField(value, places, at), places);
+}
+
+const decodeField = (value: string, places: Places, { reader }: Position): string =>
+  decodeEncodedWords(value, (charset, bytes) => {
+    if (!isDecodable(charset, bytes)) reader.unknownCharset(places);
+    return isUtf8(bytes) ? bufferOver(bytes).toString() : decodeLeniently(charset, bytes);
+  });
+
+/** `fileNameOf` leaves an encoded word in an unknown charset as it is, and guesses at an RFC 2231 value in one. */
+function decodeFileName(entity: MimeEntity, at: Position): string {
+  for (const key of ['content-disposition', 'content-type']) {
+    const field = firstValue(entity.header, key) ?? '';
+    const charset = /name\*(?:0\*)?\s*=\s*"?([^';]{1,40})'/i.exec(field)?.[1];
+    if (charset && !isDecodable(charset, percentDecode(field))) at.reader.unknownCharset(ATTACHMENTS);
+  }
+  return decodeField(fileNameOf(entity), ATTACHMENTS, at);
 }
 
 async function readEntity(
@@ -134,7 +154,7 @@ async function readEntity(
   at: Position,
 ): Promise<void> {
   const { contentType: label, children, header } = entity;
-  const name = fileNameOf(entity);
+  const name = decodeFileName(entity, at);
   if (header.malformed.length > 0)
     await at.reader.text(plainText(gather(header.malformed.map(({ raw }) => raw))), bodyOf(at));
   await readFields(entity, /^content-description$/, ATTACHMENTS, at);
@@ -153,7 +173,7 @@ async function readEntity(
     return at.reader.unreadable('too-large', places);
   }
   if (isProtocolPart(entity, parent) && isSignature(bytes)) return;
-  if (isOpaque(entity, bytes)) at.reader.unreadable('unsupported', places);
+  if (isOpaque(entity, bytes) || hasUnknownEncoding(entity)) at.reader.unreadable('unsupported', places);
   await readContent({ bytes, role, name, label }, at);
 }
 
@@ -258,6 +278,11 @@ async function readContent(content: Content, at: Position): Promise<void> {
       isAttached: at.isAttached || role !== 'layer',
     });
   if (/^image\/(?:png|jpeg|gif)$/.test(type)) return reader.unreadable('no-text', places);
+  // The reader gets no label, and XML often lacks a declaration of its own.
+  if (isMarkup(type) && label?.parameters.has('charset') && !declaredCharset(bytes, true)) {
+    const charset = label.parameters.get('charset') ?? '';
+    if (/utf-?7|2022/i.test(charset) || !isDecodable(charset, bytes)) reader.unknownCharset(places);
+  }
   await reader.document(bytes, at.depth, places);
 }
 
@@ -335,7 +360,8 @@ async function readText({ bytes, label }: Content, isHtml: boolean, at: Position
   const charset = parameter('charset');
   const isJoined = parameter('delsp') === 'yes'; // RFC 3676 §4.2: a line break may be inside a word.
   // Programs declare their own default whatever the text is in, so the content decides between UTF-8 and Western text.
-  const isBelieved = !/^(?:|us-ascii|utf-?8|iso-8859-1|windows-1252)$/.test(charset);
+  const isMislabelled = /^(?:iso-8859|windows-125)/.test(charset) && isUtf8(bytes) && !isAscii(bytes);
+  const isBelieved = !isMislabelled && !/^(?:|us-ascii|utf-?8|iso-8859-1|windows-1252)$/.test(charset);
   const decode = (given: Buffer): string =>
     isBelieved ? bodyText(given, charset, isHtml) : plainText(given, isHtml);
   if (at.reader.longText && bytes.length > TEXT_BYTES_MAX) {
@@ -343,6 +369,8 @@ async function readText({ bytes, label }: Content, isHtml: boolean, at: Position
     const header = `Content-Type: text/${isHtml ? 'html' : 'plain'}${declared}${isJoined ? '; delsp=yes' : ''}\r\n\r\n`;
     return at.reader.longText(Buffer.concat([Buffer.from(header), bytes]), at.depth, anywhere(at));
   }
+  if (!isDecodable(isBelieved ? charset : declaredCharset(bytes, isHtml), bytes))
+    at.reader.unknownCharset(bodyOf(at));
   if (isHtml) return readHtml(decode(bytes), at);
   if (isCalendarOrCard(bytes)) return readSeparated(calendarContent(decode(unfolded(bytes))), 'inline', at);
   const text = isJoined ? decode(bytes).replace(/ \r?\n/g, '') : decode(bytes);

@@ -62,8 +62,8 @@ describe('a raw field', () => {
       assert.match(made.toString('latin1'), /^[\0-\x7f]+$/);
       assert.equal(decodeEncodedWords(field(made).value), shown);
     }
-    const unknown = tidied(Buffer.from('Subject: =?utf-7?Q?+APY-?= \xf6\r\n', 'latin1'));
-    assert.equal(unknown.toString(), 'Subject: =?utf-7?Q?+APY-?= =?UTF-8?B?IMO2?=\r\n');
+    const unknown = tidied(Buffer.from('Subject: =?cp850?Q?=94?= \xf6\r\n', 'latin1'));
+    assert.equal(unknown.toString(), 'Subject: =?cp850?Q?=94?= =?UTF-8?B?IMO2?=\r\n');
   });
   it('keeps UTF-8 only in a local part, which has no ASCII form', () => {
     assert.equal(tidied(Buffer.from('To: Jörg <jörg@bücher.example>\r\n')).toString(),

@@ -63,8 +63,29 @@ const calendar = (...lines: string[]): string =>
   part('Content-Type: text/calendar', ['BEGIN:VCALENDAR', ...lines, 'END:VCALENDAR'].join('\r\n'));
 const winmail = (bytes: Buffer): string => file('winmail.dat', bytes, 'application/ms-tnef');
 
+const UTF7 = 'P+AEE-T-0000001';
+const inCharset = (charset: string, bytes: string): string =>
+  encodedPart(`Content-Type: text/plain; charset=${charset}`, Buffer.from(bytes, 'latin1'));
+
 const CASES: Record<string, readonly [message: string, ...expected: string[]]> = {
   'nothing of interest': [withFiles(file('a.txt', 'Hello'), file('empty.bin', ''))],
+  'UTF-7 in the text': [inCharset('utf-7', UTF7), 'body 1'],
+  'UTF-7 that HTML declares': [html(`<meta charset="utf-7">${UTF7}`), 'body 1'],
+  'UTF-7 in a file name': [withFiles(file(`=?utf-7?B?${btoa(UTF7)}?=`, 'Hello')), 'attachments 1'],
+  'big-endian UTF-16': [
+    inCharset('utf-16', Buffer.from(`\ufeff${ONE}`, 'utf16le').swap16().toString('latin1')),
+    'body 1',
+  ],
+  'ASCII under an unknown label': [inCharset('default', ONE), 'body 1'],
+  'an unknown charset': [inCharset('cp850', `${ONE} \x81`), 'body 1', 'body unsupported'],
+  'an unknown charset of seven bits': [inCharset('iso-2022-kr', '\x1b$)C\x0e>H\x0f'), 'body unsupported'],
+  'an unknown charset in the subject': [`Subject: =?cp850?Q?=81?=\r\n${text('')}`, 'subject unsupported'],
+  'an unknown charset in a file name': [
+    withFiles(part("Content-Type: text/plain; name*=cp850''%84.txt", 'Hello')),
+    'attachments unsupported',
+  ],
+  'an unknown transfer encoding': [part('Content-Transfer-Encoding: base-64', btoa(ONE)), 'body unsupported'],
+  'a misspelt 8bit': [part('Content-Transfer-Encoding: 8-bit', ONE), 'body 1'],
   'an encoded subject': [`Subject: =?utf-8?B?${btoa(ONE)}?=\r\n${text('')}`, 'subject 1'],
   'a value in several places, which counts once': [
     `Subject: ${ONE}\r\n${multipart('mixed', multipart('alternative', text(`${ONE} ${TWO}`), html(TWO)), file('a.txt', `${TWO} PAT-0000003`))}`,
