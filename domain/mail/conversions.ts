@@ -10,6 +10,8 @@ export interface Conversions {
   readonly disarmed?: true;
   /** Signed content had to be converted, so its signature is valid only for the attached original. */
   readonly signatureRemoved?: true;
+  /** Text beside the encrypted or signed data has become an attachment. */
+  readonly outsideText?: true;
   /** A `winmail.dat` was unpacked, and has features that only Outlook shows. */
   readonly outlookOnly?: OutlookOnly;
 }
@@ -19,11 +21,12 @@ const LABEL_CHARACTERS_MAX = 100;
 
 /** One paragraph for each conversion; none when nothing was lost. */
 export function conversionNotices(conversions: Conversions, language: Language): string[] {
-  const { disarmed, signatureRemoved, outlookOnly } = conversions;
+  const { disarmed, signatureRemoved, outsideText, outlookOnly } = conversions;
   const t = statusTexts(language);
   const notices = [
     ...(disarmed ? [t('report.converted.disarmed')] : []),
     ...(signatureRemoved ? [t('report.converted.signatureRemoved')] : []),
+    ...(outsideText ? [t('report.converted.outsideText')] : []),
   ];
   if (!outlookOnly) return notices;
   const { votingOptions, votes } = outlookOnly;
@@ -45,8 +48,14 @@ function listed(heading: string, labels: readonly string[]): string[] {
 }
 
 /** The machine-readable form. */
-export const conversionTokens = ({ disarmed, signatureRemoved, outlookOnly }: Conversions): string[] => [
+export const conversionTokens = ({
+  disarmed,
+  signatureRemoved,
+  outsideText,
+  outlookOnly,
+}: Conversions): string[] => [
   ...(disarmed ? ['disarmed'] : []),
   ...(signatureRemoved ? ['signed'] : []),
+  ...(outsideText ? ['outside-text'] : []),
   ...(outlookOnly ? ['winmail'] : []),
 ];

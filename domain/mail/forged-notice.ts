@@ -9,7 +9,10 @@
  */
 
 import { indexedSkeleton, skeletonOf } from '#domain/formats/address/look-alike.ts';
+import { bodyText } from '#domain/formats/mime/body-text.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
+import { gather } from '#domain/formats/mime/text.ts';
+import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
 import { LANGUAGES } from '#domain/kernel/language.ts';
 import { statusTexts } from './status-texts.ts';
@@ -19,7 +22,6 @@ import {
   type Replacement,
   replaceText,
   replaceWithContent,
-  textOfPart,
   withReplaced,
 } from './text-parts.ts';
 
@@ -57,9 +59,11 @@ export function withoutForgedNotice(
   phrases: readonly string[],
 ): Iterable<Uint8Array> | null {
   const texts = inlineTexts(root).flatMap((part): Replacement[] => {
-    const text = textOfPart(octets, part);
-    const clean = text === null ? null : withoutPhrases(text, isHtml(part), phrases);
-    return clean === null || clean === text ? [] : [replaceText(part, clean)];
+    // Mail clients also show a text that is very long, or whose charset they have to guess.
+    const charset = part.contentType.parameters.get('charset') ?? '';
+    const text = bodyText(gather(decodedBody(octets, part)), charset, isHtml(part));
+    const clean = withoutPhrases(text, isHtml(part), phrases);
+    return clean === text ? [] : [replaceText(part, clean)];
   });
   if (texts.length === 0) return null;
   const forged = texts.map(([part]) => part);

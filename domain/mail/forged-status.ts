@@ -4,7 +4,7 @@
  */
 import { joinSkeleton, skeletonOf, skeletonOfCharacter } from '#domain/formats/address/look-alike.ts';
 import { decodeEncodedWords, decodeLeniently } from '#domain/formats/mime/encoded-word.ts';
-import { textField } from '#domain/formats/mime/header.ts';
+import { type Header, textField } from '#domain/formats/mime/header.ts';
 import { cleanLine } from '#domain/formats/mime/subject.ts';
 import { fieldText } from '#domain/formats/mime/text.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
@@ -34,6 +34,9 @@ export function stripForged(entity: MimeEntity, isStatusVerified = false): Heade
   }
   return edits;
 }
+
+export const hasForgedTag = ({ fields }: Header): boolean =>
+  fields.some(({ key, value }) => key === 'subject' && withoutForgedTags(value) !== null);
 
 /** Only the start of a line, where a field name would be, is searched. */
 const NAME_OCTETS_MAX = 200;

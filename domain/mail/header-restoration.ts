@@ -119,7 +119,7 @@ function confidentialOf(outer: Header, inner: readonly HeaderField[]): string[] 
 }
 
 /** Removes the protection parameters from the Content-Type, because the part is no longer protected. */
-function contentFieldsWithoutHp(payload: MimeEntity): Uint8Array[] {
+export function contentFieldsWithoutHp(payload: MimeEntity): Uint8Array[] {
   const { value, parameters } = payload.contentType;
   const hasHpParameters = parameters.has('hp') || parameters.has('protected-headers');
   let first = true;

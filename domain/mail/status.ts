@@ -109,6 +109,9 @@ function isWhollyUndecrypted({ layers, left }: Verdict): boolean {
   return undecrypted.some((layer) => layer.kind === 'encrypted' && layer.whole !== false);
 }
 
+/** Whether the signature is reported as NOT valid, rather than as unconfirmed or partial. */
+export const hasInvalidSignature = (verdict: Verdict): boolean => signaturePhrase(verdict) === 'notVerified';
+
 function signaturePhrase(verdict: Verdict): SignaturePhrase | null {
   const { signature, encryption, problem, onBehalf, unconfirmed } = verdict;
   if (signature === 'none') return null;

@@ -88,6 +88,7 @@ export async function readAsPartner(
     atMs: request.atMs,
     budget: newDecompressionBudget(),
     knowledge: null,
+    outsideTexts: new Set(),
     weakCiphers: [],
   });
   const verdict = verdictOf(layers, left);

@@ -70,7 +70,7 @@ const HEAD_OCTETS = 4096;
 
 export function headOf({ octets, entity }: MailContent, octetsMax: number): string {
   let head = '';
-  for (const piece of decodedBody(octets, entity)) {
+  for (const piece of decodedPrefix(octets, entity)) {
     head += latin1Text(piece.subarray(0, octetsMax - head.length));
     if (head.length >= octetsMax) break;
   }

@@ -31,6 +31,8 @@ import { reportAttachedCertificates } from './attached-certificates.ts';
 import { unwrapWithIncludedKeys } from './attached-openpgp-keys.ts';
 import { disarmed, disarmIfUnauthenticated } from './disarm.ts';
 import type { KeysFor, UnwrapContext, UnwrapPorts, UnwrapResult } from './layer.ts';
+import { asPartialLayer } from './openpgp.ts';
+import { withOutsideText } from './outside-text.ts';
 import { withSignedOriginals } from './payload.ts';
 import { senderOf } from './signer-validation.ts';
 import { newDecompressionBudget, unwrapLayers } from './unwrap-layers.ts';
@@ -113,6 +115,7 @@ export async function openMail(
       knowledge: facts.clockDoubt ? null : facts.knowledge,
       budget,
       offered,
+      outsideTexts: new Set(),
       weakCiphers,
     };
     const opened = await (context.keysFor ? unwrapLayers : unwrapWithIncludedKeys)(mail, context);
@@ -120,7 +123,7 @@ export async function openMail(
       throw clockInDoubt('the validity of the signature');
     if (!context.keysFor) await reportAttachedCertificates(opened.content ?? mail, context);
     const unpacks = unpackWinmail !== 'never';
-    const version = versionOf(mail, opened, unprotectedVersion, { ports, unpacks });
+    const version = versionOf(mail, opened, unprotectedVersion, { ...context, unpacks });
     if (!opened.layers.some((layer) => layer.kind === 'encrypted')) commonVersion = version; // No private key was needed.
     const key = facts.recipients.length > 1 ? contentHashOf(version) : ''; // Reads the whole message.
     const deduplicated = byContentHash.get(key) ?? version;
@@ -151,7 +154,7 @@ function versionOf(
   mail: ClassifiedMail,
   opened: UnwrapResult,
   asReceived: Version,
-  { ports, unpacks }: { readonly ports: UnwrapPorts; readonly unpacks: boolean },
+  { ports, outsideTexts, unpacks }: UnwrapContext & { readonly unpacks: boolean },
 ): Version {
   const { layers, left } = opened;
   if (layers.length === 0 && left.length === 0) return asReceived;
@@ -171,7 +174,15 @@ function versionOf(
   // Inner fields replace outer ones only as RFC 9788 specifies.
   const signers = layerVerdict.signature === 'valid' ? (layerVerdict.signer?.addresses ?? []) : [];
   const restored = restoreHeader(mail.entity.header, entity, signers);
-  const verdict = withFromMismatch(layerVerdict, restored.fromMismatch?.inner ?? null, signers);
+  // Anyone could have added the text that is attached below, as with a footer in a part of its own.
+  const delivered =
+    outsideTexts.size === 0
+      ? layerVerdict
+      : verdictOf(
+          layers.map((layer) => (layer.kind === 'signed' ? asPartialLayer(layer) : layer)),
+          left,
+        );
+  const verdict = withFromMismatch(delivered, restored.fromMismatch?.inner ?? null, signers);
   const { fields, payload } = restored;
   const header = Buffer.concat([fields, asciiBytes('\r\n')]);
   const whole = joinOctets([octetsOf(header), windowOf(octets, payload.bodyStart, payload.end)]);
@@ -187,7 +198,8 @@ function versionOf(
   const wasUnpacked = readable.mail !== null && readable.notes.length > 0;
   const sanitised =
     readable.mail && wasUnpacked && isMixed ? disarmed(readable.mail, scratch, isWinmail) : readable.mail;
-  const parsed = sanitised && disarmIfUnauthenticated(sanitised, layers, scratch, isWinmail);
+  const safe = sanitised && disarmIfUnauthenticated(sanitised, layers, scratch, isWinmail);
+  const parsed = safe && withOutsideText(safe, outsideTexts);
   const coversHeader = restored.scheme === 'hp' || restored.scheme === 'wrapped';
   const notes = readable.notes.length > 0 && { notes: readable.notes, unpacked: true };
   const hidesSubject = parsed !== null && wasSubjectHidden(mail.entity, parsed.entity, layers);

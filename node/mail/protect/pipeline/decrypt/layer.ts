@@ -67,6 +67,8 @@ export interface UnwrapContext {
   readonly budget: DecompressionBudget;
   /** Collects the untrusted keys in the message, for trust on first use. */
   readonly offered?: OfferedKey[];
+  /** Collects the text beside the protected data of the layers that were removed. */
+  readonly outsideTexts: Set<string>;
   /** The weak S/MIME ciphers that the rule set allows for decryption. */
   readonly weakCiphers: readonly WeakCipher[];
   /** Verify signatures but decrypt nothing. Set for a part next to untrusted HTML. */

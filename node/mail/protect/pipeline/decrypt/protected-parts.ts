@@ -25,6 +25,7 @@ import { decryptAttachedMessage, isEncryptedMessage } from './attached-message.t
 import { disarmed, disarmIfUnauthenticated } from './disarm.ts';
 import type { LayerResult, UnwrapContext, UnwrapLayers, UnwrapResult } from './layer.ts';
 import { asPartialLayer, openPgpFile, openPgpMessage } from './openpgp.ts';
+import { keepOutsideText } from './outside-text.ts';
 
 /** Each part costs private key operations. Enough for a message with several files. */
 const UNWRAPPED_PARTS_MAX = 20;
@@ -57,6 +58,7 @@ export async function openParts(
   const partsContext: PartsContext = { mail, context, open, marked, hasWrappers };
   if (found.length === 1 && rest.length === 0 && first.kind !== 'file') {
     const { layers, content, left } = await openPart(first, partsContext);
+    if (content) keepOutsideText(mail, context);
     return { layers, inside: content, unwraps: content !== null, left };
   }
   let layers: LayerReport[] = [];
@@ -195,6 +197,7 @@ const canDisarm = ({ kind, entity }: Part): boolean =>
 async function openPgpMime(partContent: MailContent, { context, open }: PartsContext): Promise<UnwrapResult> {
   const outer = toUnwrapResult(await openPgpMessage(partContent, context));
   if (!outer.content) return outer;
+  keepOutsideText(partContent, context);
   const inner = await open(outer.content, context);
   return { ...inner, layers: [...outer.layers, ...inner.layers], content: inner.content ?? outer.content };
 }

@@ -13,6 +13,7 @@ import { isTextFile, protectedPart, stillProtectedParts } from '../content/prote
 import { decryptAttachedMessage, isEncryptedMessage } from './attached-message.ts';
 import type { LayerResult, UnwrapContext, UnwrapResult } from './layer.ts';
 import { asPartialLayer, openInlinePgp, openPgpEncrypted, openPgpFile, verifyPgpSigned } from './openpgp.ts';
+import { keepOutsideText } from './outside-text.ts';
 import { armouredAlternative, openParts } from './protected-parts.ts';
 import { markedUnchecked } from './signer-validation.ts';
 import { openCms, verifyCmsSigned } from './smime.ts';
@@ -30,6 +31,7 @@ export async function unwrapLayers(mail: MailContent, context: UnwrapContext): P
   let layers: LayerReport[] = [];
   let current: MailContent = mail;
   let content: MailContent | null = null;
+  const wrappers: MailContent[] = [];
   for (let pass = 0; pass < LAYERS_MAX; pass++) {
     // A signature around the whole message is kept for the recipient's client, unless it encloses encrypted content.
     const keepsSignature = content === null && layers.length > 0;
@@ -38,12 +40,18 @@ export async function unwrapLayers(mail: MailContent, context: UnwrapContext): P
     if (!result) break;
     layers = [...layers.map((outer) => downgradeOuterSignature(outer, result.layers)), ...result.layers];
     if (result.inside && (result.unwraps || content !== null)) content = result.inside;
+    if (result.inside && !keepsOwnText(current)) wrappers.push(current);
+    if (content !== null) for (const wrapper of wrappers.splice(0)) keepOutsideText(wrapper, context);
     if (!result.inside || result.left) return { layers, content, left: result.left ?? [] };
     current = result.inside;
   }
   const left = stillProtectedParts(current, context.onlyVerifies ? 'beside-html' : undefined);
   return { layers, content, left };
 }
+
+/** Unwrapping inline PGP, or some of several parts, leaves the rest in place. */
+const keepsOwnText = ({ entity }: MailContent): boolean =>
+  /^(?:text\/plain|application\/pgp|multipart\/mixed|message\/.*)$/.test(entity.contentType.value);
 
 function needsUnwrapping(mail: MailContent): boolean {
   const root = protectedPart(mail);

@@ -80,6 +80,7 @@ export async function decryptArchived(
     ...left.map(({ what, why }) => `a part is still ${what} (${why})`),
     isDecrypted && version.disarmed && 'HTML disarmed; the original HTML is attached',
     isDecrypted && version.signatureRemoved && 'signed content converted; the original is attached',
+    isDecrypted && version.outsideText && 'text outside the protected content is attached',
   ].filter((note) => typeof note === 'string');
   return {
     facts: {

@@ -6,8 +6,9 @@ import type { Language } from '#domain/kernel/language.ts';
 import { bodyNotice, textsWithNotice, withBodyNotice } from '#domain/mail/body-notice.ts';
 import { conversionNotices } from '#domain/mail/conversions.ts';
 import { noticePhrases, withoutForgedNotice } from '#domain/mail/forged-notice.ts';
+import { protectionOf } from '#domain/mail/protection-kind.ts';
 import type { Version } from '#domain/mail/stages.ts';
-import { statusReport } from '#domain/mail/status.ts';
+import { hasInvalidSignature, statusReport } from '#domain/mail/status.ts';
 import { octetsWithReplaced } from '#domain/mail/text-parts.ts';
 import type { NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
@@ -44,7 +45,10 @@ export function withStatusInBody(
   if (status === '') return clean;
   const notice = { text: bodyNotice(status, language, customText) };
   const pieces = withBodyNotice(clean.octets, clean.entity, notice, position);
-  return pieces === null ? clean : reparse(pieces);
+  if (pieces !== null) return reparse(pieces);
+  const needsWarning =
+    hasInvalidSignature(clean.verdict) && protectionOf(clean.octets, clean.entity) === null;
+  return needsWarning ? withNoticeFile(clean, notice.text) : clean;
 }
 
 /** Tells the reader, in the text of the message, what a conversion could not carry over. */
@@ -53,11 +57,12 @@ export function withConversionNotice(version: Version, language: Language): Vers
   if (text === '') return version;
   const { octets, entity } = version;
   const texts = textsWithNotice(octets, entity, { text }, 'top');
-  // A message without an editable text gets the notice as an attachment.
+  if (texts.length === 0) return withNoticeFile(version, text);
+  return { ...version, ...entityOf(octetsWithReplaced(octets, entity, texts)) };
+}
+
+/** For a message without an editable text. */
+function withNoticeFile(version: Version, text: string): Version {
   const file = { name: 'notice.txt', mediaType: 'text/plain', charset: 'utf-8', octets: utf8Bytes(text) };
-  const result =
-    texts.length === 0
-      ? withFiles(octets, entity, [file], newBoundary)
-      : octetsWithReplaced(octets, entity, texts);
-  return { ...version, ...entityOf(result) };
+  return { ...version, ...entityOf(withFiles(version.octets, version.entity, [file], newBoundary)) };
 }

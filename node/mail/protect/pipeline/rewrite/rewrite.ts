@@ -52,6 +52,7 @@ import { detachKeyFiles } from './detach-key-files.ts';
 import { markConversation } from './mark-conversation.ts';
 import { requestMailboxes, requestPdfPasswords } from './passwords.ts';
 import { requestUploadLinks, withUploadLink } from './upload-links.ts';
+import { withVisibleStatus } from './visible-status.ts';
 
 const BCC_FIELDS = ['bcc', 'resent-bcc'];
 
@@ -205,7 +206,7 @@ export async function rewriteVersion(
   // Repairing decrypted content could reveal HTML that was not disarmed.
   const repaired = wellFormed(group.version, !outside && !isRetry && !copy.untouched);
   const converted = unpackedCopy(repaired, { copy, outside, toOurs, setting: unpackWinmail });
-  const version = withConversionNotice(converted, language);
+  const version = withConversionNotice(withVisibleStatus(converted, copy.verify), language);
   const { header } = version.entity;
   // Bcc is always removed, whatever the rules say, as Postfix does (RFC 5322 §3.6.3, §3.6.6).
   const hasStatus = outside && (await hasUpstreamStatus(version, mail, ports));

@@ -1,0 +1,48 @@
+/**
+ * Keeps a clear-signed message from overriding the gateway's status. Thunderbird and other clients with header protection (RFC
+ * 9788) show the subject from inside the signed part, where the gateway can neither add a tag nor remove a forged one. Nor can a
+ * notice be put into signed text.
+ */
+
+import { firstValue } from '#domain/formats/mime/header.ts';
+import { joinOctets, octetsOf, windowOf } from '#domain/formats/mime/octets.ts';
+import { messageFields } from '#domain/formats/mime/split-header.ts';
+import { asciiBytes } from '#domain/formats/mime/text.ts';
+import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { hasForgedTag } from '#domain/mail/forged-status.ts';
+import { contentFieldsWithoutHp } from '#domain/mail/header-restoration.ts';
+import type { Version } from '#domain/mail/stages.ts';
+import { hasInvalidSignature } from '#domain/mail/status.ts';
+import type { Copy } from '#domain/policy/plan.ts';
+import { entityOf, withContent } from '../content/content.ts';
+import { withSignedOriginals } from '../decrypt/payload.ts';
+
+/** Removes the signature, and attaches the original, if it would hide a warning or show a forged tag. */
+export function withVisibleStatus(version: Version, verify: Copy['verify']): Version {
+  const { octets, entity, verdict } = version;
+  const content = signedContent(entity);
+  if (content === entity || verdict.signature === 'none') return version;
+  if (!(verify?.tagSubject || verify?.inBody)) return version;
+  // Wrapping ciphertext in a multipart would keep the recipient's own client from decrypting it.
+  if (/^(?:multipart\/encrypted|application\/(?:x-)?pkcs7-mime)$/.test(content.contentType.value))
+    return version;
+  const wrapped = content.contentType.value.startsWith('message/') ? content.children[0] : undefined;
+  const showsTag = verify.tagSubject && firstValue((wrapped ?? content).header, 'subject') === null;
+  const hidesWarning = !showsTag && hasInvalidSignature(verdict);
+  // A trusted partner's reply may quote a tag from their own gateway.
+  const showsForgery = verdict.signature === 'not-verified' && hasForgedTag(content.header);
+  if (!hidesWarning && !showsForgery) return version;
+  const header = Buffer.concat([
+    messageFields(entity),
+    ...contentFieldsWithoutHp(content),
+    asciiBytes('\r\n'),
+  ]);
+  const unsigned = entityOf(joinOctets([octetsOf(header), windowOf(octets, content.bodyStart, content.end)]));
+  const replaced = withContent(version, unsigned && withSignedOriginals(unsigned, [version]));
+  return { ...replaced, signatureRemoved: true };
+}
+
+function signedContent(entity: MimeEntity): MimeEntity {
+  const [content] = entity.children;
+  return content && entity.contentType.value === 'multipart/signed' ? signedContent(content) : entity;
+}
