@@ -7,6 +7,7 @@ import { mboxMessages } from '#domain/formats/mime/mbox.ts';
 import { bufferOver } from '#domain/formats/mime/text.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { readGzip, readTar, readZip } from './archives.ts';
+import { readBzip2 } from './bzip2.ts';
 import { compoundType, readCompoundFile } from './compound-document.ts';
 import { isCiphertext, isMarkup, signatureType } from './file-type.ts';
 import { writeHtmlText } from './html-text.ts';
@@ -22,7 +23,9 @@ import {
   Unreadable,
 } from './reading.ts';
 import { readRtf } from './rtf-text.ts';
+import { readSevenZip } from './seven-zip.ts';
 import { readXml } from './xml-text.ts';
+import { readXz } from './xz.ts';
 
 const CHUNK_CHARACTERS = 64 * 1024;
 /** A page scanned in black and white is rarely smaller, and a logo rarely larger. */
@@ -34,8 +37,11 @@ const READERS: Readonly<Record<string, Reader>> = {
   'application/gzip': readGzip,
   'application/pdf': readPdf,
   'application/rtf': readRtf,
+  'application/x-7z-compressed': readSevenZip,
+  'application/x-bzip2': readBzip2,
   'application/x-ole-storage': readCompoundFile,
   'application/x-tar': readTar,
+  'application/x-xz': readXz,
   'application/xml': readXml,
   'image/svg+xml': readXml,
   'text/html': readHtml,

@@ -42,14 +42,16 @@ export async function checkFile(
       const parent = parents[depth - 1];
       if (parent === undefined) return true;
       if (content.length > memberBytesMax) causes.add('too-large');
-      // Scanners miss files that are encoded into markup or messages.
-      else if (isMarkup(parent) || isMailFormat(type, content)) returnFile(content);
+      else if (hidesFiles(parent) || isMailFormat(type, content)) returnFile(content);
       else return !(OFFICE_PACKAGE.test(parent) && type === 'application/xml');
       return false;
     },
   });
   return { unreadable: [...causes], left, files };
 }
+
+/** Scanners miss files that are encoded into markup, and may stop after the first stream of these compressed formats. */
+const hidesFiles = (type: string): boolean => isMarkup(type) || /\/x-(?:bzip2|xz)$/.test(type);
 
 function isMailFormat(type: string, content: Uint8Array): boolean {
   if (type === 'application/vnd.ms-tnef') return true;

@@ -222,9 +222,33 @@ describe('archives', () => {
     run('7z', 'a', '-mm=BZip2', 'mixed.zip', 'numbers.xls');
     run('zip', '-q', 'mixed.zip', 'xlwt.xls');
     await assertReads(made('mixed.zip'), [IBAN], ['encrypted', 'unsupported']);
-    run('7z', 'a', 'other.7z', 'xlwt.xls');
+    run('7z', 'a', '-m0=PPMd', 'other.7z', 'xlwt.xls');
     assert.deepEqual(await causesOf(made('other.7z')), ['unsupported']);
   });
+
+  for (const [name, ...options] of [
+    ['default.7z'],
+    ['lzma.7z', '-m0=LZMA:lc=1:lp=2:pb=0', '-ms=off'],
+    ['stored.7z', '-mx=0', '-mhc=off'],
+  ] as const)
+    it(`reads the names and files in ${name}`, async () => {
+      run('7z', 'a', ...options, name, 'prose.pdf', 'xlwt.xls');
+      await assertReads(made(name), ['prose.pdf', IBAN]);
+      assert.deepEqual(await causesOf(made(name).subarray(0, -9)), ['damaged']);
+      run('7z', 'a', '-psecret', name, 'form.pdf');
+      await assertReads(made(name), [IBAN], ['encrypted']);
+    });
+
+  for (const type of ['xz', 'bzip2'])
+    it(`reads every stream of a file in ${type}, within the limit`, async () => {
+      const text = Array.from({ length: 20_000 }, (_, i) => `${i ** 3}${'.'.repeat(i % 300)}\n`).join('');
+      const packed = execFileSync('7z', ['a', `-t${type}`, '-mx=1', '-si', '-so', 'unused'], { input: text });
+      assert.ok(
+        (await read(Buffer.concat([packed, packed]), { characters: 2 * text.length })).text === text + text,
+      );
+      assert.deepEqual((await read(packed, { unpackedBytes: 1000 })).causes, ['too-large']);
+      assert.deepEqual(await causesOf(packed.subarray(0, -9)), ['damaged']);
+    });
 
   it('does not unpack a bomb, whatever size it declares', async () => {
     await assertReads(made('bomb.zip'), ['after the bomb'], ['too-large']);

@@ -17,6 +17,7 @@ import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { scanClient } from '#node/platform/fetch/scanners/client.ts';
 import { serveScanners } from '#node/platform/fetch/scanners/scanners.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
+import { writeTnef } from '../../../../support/domain/formats/tnef/tnef-file.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import { type OpensslPartner, opensslPartner } from '../../../../support/gateway/openssl.ts';
 import { until } from '../../../../support/gateway/until.ts';
@@ -267,6 +268,10 @@ describe('a file that ClamAV calls clean', () => {
       'an Excel file': () => attached(fixture('locked.xls')),
       'an OpenDocument file': () => attached(fixture('locked.odt')),
       'a document in nested archives': () => attached(gzipSync(pack(zip(locked), '-ttar'))),
+      'a document in a 7z file': () => attached(pack(locked, '-t7z')),
+      'a document in an xz file': () => attached(pack(locked, '-txz')),
+      'a document in winmail.dat': () =>
+        attached(writeTnef({ files: [{ title: 'a.doc', content: locked }] })),
       'a document in an archived message': () => attached(zip(attached(locked))),
       'a document in a PDF': () =>
         attached(
@@ -310,6 +315,8 @@ describe('a file that ClamAV calls clean', () => {
     const files = {
       ...Object.fromEntries(names.map((name) => [name, fixture(name)])),
       'a program in an archive': zip(readFileSync('/bin/true')),
+      'a 7z file': pack(thread, '-t7z'),
+      'a bzip2 file': pack(thread, '-tbzip2'),
       'a padded document': Buffer.concat([fixture('letter.docx'), Buffer.from('\r\n')]),
       'a flawed PDF': fixture('letter.pdf').subarray(0, -100),
       'a PDF that forbids changes': convert(

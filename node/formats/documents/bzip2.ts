@@ -1,0 +1,151 @@
+/** Reads a bzip2 file, which may consist of several streams. Its checksums are not verified. */
+import { type Reading, Unreadable } from './reading.ts';
+
+const STREAM_MAGIC = 0x42_5a_68;
+const BLOCK_MAGIC = 0x31_41_59_26_53_59;
+const END_MAGIC = 0x17_72_45_38_50_90;
+const BLOCK_BYTES_MAX = 900_000;
+const SYMBOLS_PER_SELECTOR = 50;
+const CODE_BITS_MAX = 20;
+
+class BitReader {
+  readonly #bytes: Buffer;
+  #position = 0;
+
+  constructor(bytes: Buffer) {
+    this.#bytes = bytes;
+  }
+
+  get isAtEnd(): boolean {
+    return this.#position >= this.#bytes.length * 8;
+  }
+
+  bit(): number {
+    const at = this.#position++;
+    return (this.#bytes.readUInt8(at >>> 3) >> (7 - (at & 7))) & 1;
+  }
+
+  number(bits: number): number {
+    let value = 0;
+    for (let i = 0; i < bits; i += 1) value = value * 2 + this.bit();
+    return value;
+  }
+
+  align(): void {
+    this.#position += -this.#position & 7;
+  }
+}
+
+export async function readBzip2(bytes: Buffer, reading: Reading): Promise<void> {
+  const input = new BitReader(bytes);
+  const blocks: Buffer[] = [];
+  while (!input.isAtEnd) {
+    if (input.number(24) !== STREAM_MAGIC) throw new Unreadable('damaged');
+    input.number(8); // The block size.
+    for (let magic = input.number(48); magic !== END_MAGIC; magic = input.number(48)) {
+      input.number(32); // The checksum.
+      const isRandomised = input.bit() === 1;
+      if (magic !== BLOCK_MAGIC || isRandomised) throw new Unreadable('damaged');
+      const origin = input.number(24);
+      blocks.push(expandRuns(unsort(readBlock(input), origin), reading));
+    }
+    input.number(32);
+    input.align();
+  }
+  await reading.readFile(Buffer.concat(blocks));
+}
+
+function moveToFront(list: Uint8Array, index: number): number {
+  const value = list[index];
+  if (value === undefined) throw new Unreadable('damaged');
+  list.copyWithin(1, 0, index);
+  list[0] = value;
+  return value;
+}
+
+/** A canonical Huffman code: the symbols by the length of their code words. */
+type HuffmanCode = readonly (readonly number[])[];
+
+function readCode(input: BitReader, symbolCount: number): HuffmanCode {
+  const code = Array.from({ length: CODE_BITS_MAX }, (): number[] => []);
+  let length = input.number(5);
+  for (let symbol = 0; symbol < symbolCount; symbol += 1) {
+    while (input.bit()) length += input.bit() ? -1 : 1;
+    if (length < 1 || length > CODE_BITS_MAX) throw new Unreadable('damaged');
+    code[length - 1]!.push(symbol);
+  }
+  return code;
+}
+
+function readSymbol(input: BitReader, code: HuffmanCode): number {
+  let index = 0;
+  for (const symbols of code) {
+    index = index * 2 + input.bit();
+    if (index < symbols.length) return symbols[index]!;
+    index -= symbols.length;
+  }
+  throw new Unreadable('damaged');
+}
+
+/** Undoes the Huffman and move-to-front coding. */
+function readBlock(input: BitReader): Buffer {
+  const setBits = (): number[] => [...Array(16).keys()].filter(() => input.bit() === 1);
+  const alphabet = Uint8Array.from(setBits().flatMap((high) => setBits().map((low) => high * 16 + low)));
+  const codeOrder = Uint8Array.from(Array(input.number(3)).keys());
+  const selectors = Array.from({ length: input.number(15) }, () => {
+    let index = 0;
+    while (input.bit()) index += 1;
+    return moveToFront(codeOrder, index);
+  });
+  const codes = Array.from(codeOrder, () => readCode(input, alphabet.length + 2));
+  const block = Buffer.alloc(BLOCK_BYTES_MAX);
+  let size = 0;
+  let runWeight = 1;
+  for (const selector of selectors)
+    for (let i = 0; i < SYMBOLS_PER_SELECTOR && size <= BLOCK_BYTES_MAX; i += 1) {
+      const symbol = readSymbol(input, codes[selector]!);
+      if (symbol === alphabet.length + 1) return block.subarray(0, size);
+      if (symbol > 1) {
+        block[size++] = moveToFront(alphabet, symbol - 1);
+        runWeight = 1;
+        continue;
+      }
+      // The first two symbols are the digits of a run's length.
+      const end = size + (symbol + 1) * runWeight;
+      block.fill(alphabet[0]!, size, end);
+      size = end;
+      runWeight *= 2;
+    }
+  throw new Unreadable('damaged');
+}
+
+/** Undoes the Burrows-Wheeler transform. */
+function unsort(block: Buffer, origin: number): Buffer {
+  if (origin >= block.length) throw new Unreadable('damaged');
+  const starts = new Uint32Array(257);
+  for (const byte of block) starts[byte + 1]! += 1;
+  for (let byte = 1; byte < 256; byte += 1) starts[byte]! += starts[byte - 1]!;
+  const next = new Uint32Array(block.length);
+  for (let i = 0; i < block.length; i += 1) next[starts[block[i]!]!++] = i;
+  const output = Buffer.alloc(block.length);
+  for (let i = 0, at = next[origin]!; i < block.length; i += 1, at = next[at]!) output[i] = block[at]!;
+  return output;
+}
+
+/** Four equal bytes are followed by the number of further ones. */
+function expandRuns(block: Buffer, reading: Reading): Buffer {
+  const pieces: Buffer[] = [];
+  let start = 0;
+  for (let at = 0, run = 0; at < block.length; at += 1) {
+    if (run < 4) {
+      run = run > 0 && block[at] === block[at - 1] ? run + 1 : 1;
+      continue;
+    }
+    pieces.push(block.subarray(start, at), Buffer.allocUnsafe(block[at]!).fill(block[at - 1]!));
+    start = at + 1;
+    run = 0;
+  }
+  const output = Buffer.concat([...pieces, block.subarray(start)]);
+  reading.unpack(output.length);
+  return output;
+}

@@ -1,0 +1,242 @@
+/** Decompresses LZMA and LZMA2, the methods of 7z and xz files. Damaged data throws. */
+import type { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
+import { type Reading, Unreadable } from './reading.ts';
+
+/** A probability has 11 bits, and starts at one half. */
+const probabilities = (count: number): Uint16Array => new Uint16Array(count).fill(1024);
+
+class RangeDecoder {
+  readonly #input: Buffer;
+  #position = 5;
+  #range = 0xff_ff_ff_ff;
+  #code: number;
+
+  constructor(input: Buffer) {
+    this.#input = input;
+    this.#code = input.readUInt32BE(1);
+  }
+
+  bit(model: Uint16Array, index: number): number {
+    this.#normalise();
+    const probability = model[index]!;
+    const bound = (this.#range >>> 11) * probability;
+    if (this.#code < bound) {
+      this.#range = bound;
+      model[index] = probability + ((2048 - probability) >> 5);
+      return 0;
+    }
+    this.#range -= bound;
+    this.#code -= bound;
+    model[index] = probability - (probability >> 5);
+    return 1;
+  }
+
+  /** A number, highest bit first. Each bit's probability depends on those before it. */
+  tree(model: Uint16Array, offset: number, bits: number): number {
+    let node = 1;
+    for (let i = 0; i < bits; i += 1) node = node * 2 + this.bit(model, offset + node);
+    return node - (1 << bits);
+  }
+
+  reverseTree(model: Uint16Array, offset: number, bits: number): number {
+    const reversed = this.tree(model, offset, bits);
+    let value = 0;
+    for (let i = 0; i < bits; i += 1) value = value * 2 + ((reversed >> i) & 1);
+    return value;
+  }
+
+  directBits(bits: number): number {
+    let value = 0;
+    for (let i = 0; i < bits; i += 1) {
+      this.#normalise();
+      this.#range >>>= 1;
+      const bit = this.#code >= this.#range ? 1 : 0;
+      this.#code -= bit * this.#range;
+      value = value * 2 + bit;
+    }
+    return value;
+  }
+
+  #normalise(): void {
+    if (this.#range >= 1 << 24) return;
+    this.#range *= 256;
+    this.#code = this.#code * 256 + this.#input.readUInt8(this.#position++);
+  }
+}
+
+class LengthModel {
+  readonly #choice = probabilities(2);
+  readonly #short = probabilities(128);
+  readonly #medium = probabilities(128);
+  readonly #long = probabilities(256);
+
+  read(input: RangeDecoder, phase: number): number {
+    if (!input.bit(this.#choice, 0)) return 2 + input.tree(this.#short, phase * 8, 3);
+    if (!input.bit(this.#choice, 1)) return 10 + input.tree(this.#medium, phase * 8, 3);
+    return 18 + input.tree(this.#long, 0, 8);
+  }
+}
+
+/** The state records the kinds of the last few packets. Below this value, the last one was a literal. */
+const LITERAL_STATES = 7;
+const STATE_AFTER_LITERAL = [0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 4, 5];
+
+class LzmaDecoder {
+  readonly #contextBits: number;
+  readonly #literalMask: number;
+  readonly #phaseMask: number;
+  readonly #literals: Uint16Array;
+  readonly #isMatch = probabilities(12 * 16);
+  readonly #isRepeat = probabilities(12);
+  readonly #isOlder = probabilities(12 * 3);
+  readonly #isLong = probabilities(12 * 16);
+  readonly #slots = probabilities(4 * 64);
+  readonly #nearBits = probabilities(128);
+  readonly #lowBits = probabilities(16);
+  readonly #matchLength = new LengthModel();
+  readonly #repeatLength = new LengthModel();
+  /** The most recent first. */
+  readonly #distances = [1, 1, 1, 1];
+  #state = 0;
+
+  constructor(properties: number) {
+    if (properties >= 9 * 5 * 5) throw new Unreadable('damaged');
+    const literalBits = Math.floor(properties / 9) % 5;
+    this.#contextBits = properties % 9;
+    this.#literalMask = (1 << literalBits) - 1;
+    this.#phaseMask = (1 << Math.floor(properties / 45)) - 1;
+    this.#literals = probabilities(0x300 << (this.#contextBits + literalBits));
+  }
+
+  /** Fills `output` from `start` on. The bytes before it are the dictionary. */
+  decode(packed: Buffer, output: Buffer, start: number): void {
+    const input = new RangeDecoder(packed);
+    for (let at = start; at < output.length; ) {
+      const phase = at & this.#phaseMask;
+      if (!input.bit(this.#isMatch, this.#state * 16 + phase)) {
+        output[at] = this.#literal(input, output, at);
+        at += 1;
+        continue;
+      }
+      const end =
+        at +
+        (input.bit(this.#isRepeat, this.#state) ? this.#repeat(input, phase) : this.#match(input, phase));
+      const distance = this.#distances[0]!;
+      if (distance > at || end > output.length) throw new Unreadable('damaged');
+      for (; at < end; at += 1) output[at] = output[at - distance]!;
+    }
+  }
+
+  #literal(input: RangeDecoder, output: Buffer, at: number): number {
+    const context = (at > 0 ? output[at - 1]! : 0) >> (8 - this.#contextBits);
+    const offset = 0x300 * (((at & this.#literalMask) << this.#contextBits) + context);
+    let node = 1;
+    // After a match, the byte that would have continued it predicts the bits, until one differs.
+    if (this.#state >= LITERAL_STATES)
+      for (let shift = 7; shift >= 0; shift -= 1) {
+        const predicted = (output[at - this.#distances[0]!]! >> shift) & 1;
+        node = node * 2 + input.bit(this.#literals, offset + 0x100 * (1 + predicted) + node);
+        if ((node & 1) !== predicted) break;
+      }
+    while (node < 0x100) node = node * 2 + input.bit(this.#literals, offset + node);
+    this.#state = STATE_AFTER_LITERAL[this.#state]!;
+    return node & 0xff;
+  }
+
+  /** A match at a new distance. Returns its length. */
+  #match(input: RangeDecoder, phase: number): number {
+    const length = this.#matchLength.read(input, phase);
+    const slot = input.tree(this.#slots, Math.min(length - 2, 3) * 64, 6);
+    const bits = (slot >> 1) - 1;
+    let distance = slot < 4 ? slot : ((2 | (slot & 1)) << bits) >>> 0;
+    if (slot >= 14) distance += input.directBits(bits - 4) * 16 + input.reverseTree(this.#lowBits, 0, 4);
+    else if (slot >= 4) distance += input.reverseTree(this.#nearBits, distance - slot, bits);
+    this.#moveToFront(3, distance + 1);
+    this.#state = this.#state < LITERAL_STATES ? 7 : 10;
+    return length;
+  }
+
+  /** A match at one of the last four distances. Returns its length. */
+  #repeat(input: RangeDecoder, phase: number): number {
+    const state = this.#state;
+    let index = 0;
+    while (index < 3 && input.bit(this.#isOlder, state * 3 + index)) index += 1;
+    if (index === 0 && !input.bit(this.#isLong, state * 16 + phase)) {
+      this.#state = state < LITERAL_STATES ? 9 : 11;
+      return 1;
+    }
+    this.#moveToFront(index, this.#distances[index]!);
+    this.#state = state < LITERAL_STATES ? 8 : 11;
+    return this.#repeatLength.read(input, phase);
+  }
+
+  #moveToFront(index: number, distance: number): void {
+    for (let i = index; i > 0; i -= 1) this.#distances[i] = this.#distances[i - 1]!;
+    this.#distances[0] = distance;
+  }
+}
+
+export function decompressLzma(
+  packed: Buffer,
+  properties: number,
+  sizeBytes: number,
+  reading: Reading,
+): Buffer {
+  reading.unpack(sizeBytes);
+  const output = Buffer.alloc(sizeBytes);
+  new LzmaDecoder(properties).decode(packed, output, 0);
+  return output;
+}
+
+/** The first byte of an LZMA2 chunk. From `compressed` on, each range includes the effect of those below it. */
+const CHUNK = {
+  storedReset: 1,
+  stored: 2,
+  compressed: 0x80,
+  newState: 0xa0,
+  newProperties: 0xc0,
+  reset: 0xe0,
+};
+
+interface Chunk {
+  readonly kind: number;
+  readonly properties: number;
+  readonly sizeBytes: number;
+  readonly data: Buffer;
+}
+
+function* readChunks(input: ByteCursor): Generator<Chunk> {
+  let properties = 0;
+  for (let kind = input.u8(); kind !== 0; kind = input.u8()) {
+    const sizeBytes = input.take(2).readUInt16BE() + 1;
+    if (kind <= CHUNK.stored) {
+      yield { kind, properties, sizeBytes, data: input.take(sizeBytes) };
+      continue;
+    }
+    if (kind < CHUNK.compressed) throw new Unreadable('damaged');
+    const packedBytes = input.take(2).readUInt16BE() + 1;
+    if (kind >= CHUNK.newProperties) properties = input.u8();
+    yield { kind, properties, sizeBytes: ((kind & 0x1f) << 16) + sizeBytes, data: input.take(packedBytes) };
+  }
+}
+
+/** Leaves `input` after the end of the data. */
+export function decompressLzma2(input: ByteCursor, reading: Reading): Buffer {
+  const chunks = [...readChunks(input)];
+  const totalBytes = chunks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  reading.unpack(totalBytes);
+  const output = Buffer.alloc(totalBytes);
+  let decoder: LzmaDecoder | undefined;
+  let dictionaryStart = 0;
+  let at = 0;
+  for (const { kind, properties, sizeBytes, data } of chunks) {
+    if (kind === CHUNK.storedReset || kind >= CHUNK.reset) dictionaryStart = at;
+    if (kind >= CHUNK.newState) decoder = new LzmaDecoder(properties);
+    if (kind <= CHUNK.stored) data.copy(output, at);
+    else if (decoder)
+      decoder.decode(data, output.subarray(dictionaryStart, at + sizeBytes), at - dictionaryStart);
+    else throw new Unreadable('damaged');
+    at += sizeBytes;
+  }
+  return output;
+}

@@ -1,0 +1,182 @@
+/** Reads the names and the content of the files in a 7z archive. They may be stored, or compressed with LZMA or LZMA2. */
+import { crc32 } from 'node:zlib';
+import { ByteCursor } from '#domain/formats/tnef/byte-cursor.ts';
+import { decompressLzma, decompressLzma2 } from './lzma.ts';
+import { attempt, type Reading, Unreadable } from './reading.ts';
+
+const START_HEADER_BYTES = 32;
+const ITEMS_MAX = 20_000;
+const ID = {
+  end: 0,
+  header: 1,
+  streams: 4,
+  files: 5,
+  packInfo: 6,
+  unpackInfo: 7,
+  substreams: 8,
+  sizes: 9,
+  checksums: 10,
+  folders: 11,
+  unpackedSizes: 12,
+  fileCounts: 13,
+  names: 17,
+  packedHeader: 23,
+};
+const METHOD = { copy: '00', lzma: '030101', lzma2: '21', aes: '06f10701' };
+
+interface Coder {
+  readonly method: string;
+  readonly properties: Buffer;
+  readonly inputs: number;
+}
+
+/** Files that were compressed together. */
+interface Folder {
+  readonly coders: readonly Coder[];
+  readonly packed: readonly Buffer[];
+  sizeBytes: number;
+  checksum: number | null;
+  /** The last file takes the rest, and has no size here. */
+  files: { readonly sizeBytes: number | null; checksum: number | null }[];
+}
+
+class HeaderReader {
+  readonly input: ByteCursor;
+
+  constructor(bytes: Buffer) {
+    this.input = new ByteCursor(bytes);
+  }
+
+  /** Consumes the next byte if it has this value. */
+  accept(id: number): boolean {
+    const isNext = this.input.rest()[0] === id;
+    if (isNext) this.input.u8();
+    return isNext;
+  }
+
+  expect(id: number): void {
+    if (!this.accept(id)) throw new Unreadable('unsupported');
+  }
+
+  /** The leading ones of the first byte count the bytes that follow. Its other bits are the highest of the number. */
+  number(): number {
+    const first = this.input.u8();
+    const length = Math.clz32(~(first << 24));
+    return this.input.take(length).reduceRight((value, byte) => value * 256 + byte, first & (0x7f >> length));
+  }
+
+  list<T>(length: number, read: (index: number) => T): T[] {
+    if (length > ITEMS_MAX) throw new Unreadable('too-large');
+    return Array.from({ length }, (_, index) => read(index));
+  }
+
+  /** Reads the checksums, if there are any, and the end of the section. */
+  endSection(items: readonly { checksum: number | null }[]): void {
+    if (this.accept(ID.checksums)) {
+      const present = this.input.u8() === 0 ? this.input.take(Math.ceil(items.length / 8)) : null;
+      for (const [i, item] of items.entries())
+        if (!present || present[i >> 3]! & (0x80 >> (i & 7))) item.checksum = this.input.u32();
+    }
+    this.expect(ID.end);
+  }
+}
+
+export async function readSevenZip(bytes: Buffer, reading: Reading): Promise<void> {
+  const body = bytes.subarray(START_HEADER_BYTES);
+  const headerBytes = body
+    .subarray(Number(bytes.readBigUInt64LE(12)))
+    .subarray(0, Number(bytes.readBigUInt64LE(20)));
+  let header = new HeaderReader(verified(headerBytes, bytes.readUInt32LE(28)));
+  if (body.length === 0) return;
+  if (header.accept(ID.packedHeader))
+    header = new HeaderReader(
+      Buffer.concat(readFolders(header, body).map((folder) => unpack(folder, reading))),
+    );
+  header.expect(ID.header);
+  const folders = header.accept(ID.streams) ? readFolders(header, body) : [];
+  header.expect(ID.files);
+  header.number();
+  for (let id = header.number(); id !== ID.end; id = header.number()) {
+    const property = header.input.take(header.number());
+    if (id === ID.names) reading.write(property.toString('utf16le', 1).replaceAll('\0', '\n'));
+  }
+  for (const folder of folders)
+    await attempt(reading, async () => {
+      const content = new ByteCursor(unpack(folder, reading));
+      for (const { sizeBytes, checksum } of folder.files)
+        await reading.readFile(verified(content.take(sizeBytes ?? content.left), checksum));
+    });
+}
+
+function readFolders(header: HeaderReader, body: Buffer): Folder[] {
+  header.expect(ID.packInfo);
+  const data = new ByteCursor(body.subarray(header.number()));
+  const streamCount = header.number();
+  header.expect(ID.sizes);
+  const streams = header.list(streamCount, () => data.take(header.number()));
+  header.endSection(streams.map(() => ({ checksum: null })));
+
+  header.expect(ID.unpackInfo);
+  header.expect(ID.folders);
+  const folderCount = header.number();
+  header.expect(0); // The list is not stored elsewhere.
+  const folders = header.list(folderCount, () => readFolder(header, streams));
+  header.expect(ID.unpackedSizes);
+  for (const folder of folders) folder.sizeBytes = Math.max(...folder.coders.map(() => header.number()));
+  header.endSection(folders);
+
+  if (header.accept(ID.substreams)) {
+    const hasCounts = header.accept(ID.fileCounts);
+    const counts = folders.map(() => (hasCounts ? header.number() : 1));
+    header.accept(ID.sizes);
+    for (const [i, count] of counts.entries())
+      folders[i]!.files = header.list(count, (index) => ({
+        sizeBytes: index < count - 1 ? header.number() : null,
+        checksum: null,
+      }));
+    header.endSection(
+      folders.flatMap(({ files, checksum }) => (files.length === 1 && checksum !== null ? [] : files)),
+    );
+  }
+  header.expect(ID.end);
+  return folders;
+}
+
+/** Takes the folder's own streams out of `streams`. */
+function readFolder(header: HeaderReader, streams: Buffer[]): Folder {
+  const coders = header.list(header.number(), (): Coder => {
+    const flags = header.input.u8();
+    const method = header.input.take(flags & 0x0f).toString('hex');
+    const hasStreamCounts = (flags & 0x10) !== 0;
+    const inputs = hasStreamCounts ? header.number() : 1;
+    if (hasStreamCounts) header.expect(1);
+    return { method, inputs, properties: header.input.take(flags & 0x20 ? header.number() : 0) };
+  });
+  // How several coders are connected is skipped, because such folders are not unpacked.
+  const links = coders.length - 1;
+  const streamCount = coders.reduce((sum, { inputs }) => sum + inputs, 0) - links;
+  header.list(2 * links + (streamCount > 1 ? streamCount : 0), () => header.number());
+  const files = [{ sizeBytes: null, checksum: null }];
+  return { coders, packed: streams.splice(0, streamCount), sizeBytes: 0, checksum: null, files };
+}
+
+function unpack({ coders, packed: [data], sizeBytes, checksum }: Folder, reading: Reading): Buffer {
+  if (coders.some(({ method }) => method === METHOD.aes)) throw new Unreadable('encrypted');
+  const [coder] = coders;
+  if (!data || !coder || coders.length > 1) throw new Unreadable('unsupported');
+  switch (coder.method) {
+    case METHOD.copy:
+      return verified(data, checksum);
+    case METHOD.lzma:
+      return verified(decompressLzma(data, coder.properties.readUInt8(), sizeBytes, reading), checksum);
+    case METHOD.lzma2:
+      return verified(decompressLzma2(new ByteCursor(data), reading), checksum);
+    default:
+      throw new Unreadable('unsupported');
+  }
+}
+
+function verified(bytes: Buffer, checksum: number | null): Buffer {
+  if (checksum !== null && crc32(bytes) !== checksum) throw new Unreadable('damaged');
+  return bytes;
+}
