@@ -121,7 +121,7 @@ export const runRspamd = (
       `${folder}/rspamd.conf`,
       `options {
   pidfile = "${folder}/pid"; tempdir = "${folder}"; hs_cache_dir = "${folder}"; disable_hyperscan = true;
-  disable_monitoring = true; filters = ""; url_tld = "${folder}/domains";
+  task_timeout = 8s; disable_monitoring = true; filters = ""; url_tld = "${folder}/domains";
   dns { nameserver = ["127.0.0.1:${port}"]; }
 }
 lang_detection { languages_enable = ["en"]; }

@@ -6,8 +6,8 @@ import type { UnscannableCause } from '#domain/policy/scan-result.ts';
 
 export type ScanVerdict =
   /**
-   * `isUnsure`: this scanner also calls files clean that it cannot read. `isUnchecked`: nothing shows that it looks for
-   * viruses at all.
+   * `isUnsure`: this scanner also calls files clean that it cannot read. `isUnchecked`: nothing shows that it has looked
+   * for viruses.
    */
   | { readonly kind: 'clean'; readonly isUnsure?: true; readonly isUnchecked?: true }
   | { readonly kind: 'infected'; readonly virus: string }

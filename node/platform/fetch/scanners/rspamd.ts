@@ -11,6 +11,8 @@ import { verdictFor } from './findings.ts';
 import type { ScanEnvelope, ScanRequest, ScanResponse, ScanVerdict } from './port.ts';
 
 const RESPONSE_BYTES_MAX = 1024 * 1024;
+/** Just below the default `task_timeout`, at which rspamd drops its unfinished checks without saying so. */
+const TASK_SECONDS_MAX = 7.9;
 const RECIPIENTS_MAX = 50;
 /** Any other action, including one that the operator has defined, marks spam. */
 const NEUTRAL_ACTIONS = ['no action', 'greylist', 'soft reject'];
@@ -23,6 +25,7 @@ const UNNAMED_FINDING: ScanVerdict = { kind: 'infected', virus: "reported by rsp
 
 const resultSchema = z.object({
   action: z.string(),
+  time_real: z.number().default(0),
   is_skipped: z.boolean().optional(),
   symbols: z.record(z.string(), z.object({ options: z.array(z.string()).optional() })).default({}),
   groups: z.record(z.string(), z.unknown()).default({}),
@@ -79,7 +82,13 @@ function symbolVerdicts(symbol: string, options: readonly string[]): ScanVerdict
     });
 }
 
-function verdictOf({ action, is_skipped, symbols, groups }: z.infer<typeof resultSchema>): ScanVerdict {
+function verdictOf({
+  action,
+  is_skipped,
+  symbols,
+  groups,
+  time_real,
+}: z.infer<typeof resultSchema>): ScanVerdict {
   // The group is listed even if `patterns` has renamed the module's symbol, or a composite has replaced it.
   const hasResult = 'antivirus' in groups;
   const verdicts = Object.entries(symbols)
@@ -93,7 +102,9 @@ function verdictOf({ action, is_skipped, symbols, groups }: z.infer<typeof resul
   if (failed?.kind === 'failed') throw new Error(failed.detail);
   if (action === 'soft reject') throw new Error('rspamd deferred the message');
   if (is_skipped) return { kind: 'unscannable', cause: 'skipped' }; // Also after an early verdict, such as GTUBE.
-  return first('unscannable') ?? { kind: 'clean' };
+  return (
+    first('unscannable') ?? { kind: 'clean', ...(time_real > TASK_SECONDS_MAX && { isUnchecked: true }) }
+  );
 }
 
 function envelopeFields({

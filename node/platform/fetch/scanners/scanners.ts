@@ -133,6 +133,7 @@ class MonitoredScanner {
   #check(): Promise<void> {
     this.#checking ??= this.#exchange(harmlessMessage()).then(async (response) => {
       if (response.kind === 'failed') this.#record(response.detail);
+      else if ('isUnchecked' in response) this.#record('its checks time out');
       else this.#record(response.kind === 'clean' ? '' : BLOCKS_HARMLESS);
       if (this.#state === 'up') await this.#findWeaknesses();
       else this.#passedAtMs.clear();

@@ -388,6 +388,17 @@ describe('only rspamd', () => {
     await assert.rejects(scan(harmless), { code: 'unavailable' });
   });
 
+  it('does not pass a message whose virus check it has abandoned', async (t) => {
+    const silent = createServer((socket) => socket.on('error', () => {}).resume()).listen(0, '127.0.0.1');
+    await once(silent, 'listening');
+    t.after(() => silent.close());
+    const row = await configured(t, { rule: 'timeout = 60;' }, (silent.address() as AddressInfo).port);
+    const { scan, client, check } = await connectTo(t, row);
+    check();
+    assert.deepEqual(await scan('\r\nHello\r\n'), { unscannable: 'skipped' });
+    assert.equal((await client.status())[0]?.state, 'down');
+  });
+
   it('does not count as a virus scanner while it misses the test file', async (t) => {
     const row = await configured(t, { plugin: 'trie' });
     const alone = await connectTo(t, row);
