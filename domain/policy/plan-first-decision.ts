@@ -41,7 +41,12 @@ export function planWithFirstDecision(
   if (!hasLostKey && satisfies(current, required)) return current;
   const mayEnd = isDelivered(earlier) || (first.encrypted.length === 0 && lacksKey(earlier));
   if (!mayEnd || !satisfies(earlier, required)) return quarantine(current, first, recipient);
-  return { ...earlier, reasons: [reason('step.firstDecision.rule'), ...earlier.reasons] };
+  const asks = current.asks?.scan && { ...current.asks, ...earlier.asks, scan: current.asks.scan };
+  return {
+    ...earlier,
+    ...(asks && { asks }),
+    reasons: [reason('step.firstDecision.rule'), ...earlier.reasons],
+  };
 }
 
 export function encryptedCopies({

@@ -1,6 +1,7 @@
 /** A real pair whose mail goes to one scripted server, which defers the recipients that a test names. */
 import { readdirSync } from 'node:fs';
 import { parse } from 'yaml';
+import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { killAll } from '../support/cluster/kill-gateway.ts';
 import { addDomain, cli, ScratchCluster, succeeds } from '../support/cluster/run-cluster.ts';
 import type { CapturedMail } from '../support/gateway/mail-catcher.ts';
@@ -124,10 +125,10 @@ export async function handoverPair(firstSettings = {}) {
         ),
       ),
     ],
-    quarantine: () =>
-      cluster.first.admin.query<{ holdId: string; spoolId: string; recipients: string[]; reason: string }[]>(
-        'queue.held',
-      ),
+    async quarantine() {
+      const lists = cluster.gateways.map(({ admin }) => admin.query<HeldRow[]>('queue.held'));
+      return (await Promise.all(lists)).flat();
+    },
     async drain(gateway: Gateway) {
       const command = ['cluster', 'drain', `gw-${cluster.gateways.indexOf(gateway) + 1}`, '--reason', 'test'];
       await succeeds(cli(cluster.first.settingsFile, ...command));

@@ -31,7 +31,7 @@ describe('the registry of messages', () => {
       recipients,
       queued: ['entry'],
       held: false,
-      bound: [recipient],
+      markers: [`bound ${recipient}`],
     });
     registry.apply({
       type: 'reported',

@@ -1,0 +1,90 @@
+/** A message that is decided again never gets less protection than at first. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { decide } from '#domain/policy/decide.ts';
+import { OVERRIDES } from '#domain/policy/overrides.ts';
+import { book, mail, partner } from './facts.ts';
+
+const encrypt = (methods, otherwise = 'clear', more = {}) => ({
+  actions: [{ do: 'encrypt', methods, otherwise, ...more }],
+});
+const PLAIN = { actions: [{ do: 'nothing' }] };
+const ARCHIVE = { ...PLAIN, deliverTo: 'archive@example.org' };
+const SMIME = { encrypt: 'smime', headers: 'copied' };
+const rules = (passes) => book([{ name: 'now', when: { always: true }, passes }]);
+const first = (passes, encrypted = [SMIME], more = {}) => ({
+  rule: 'first',
+  passes: rules(passes).book.rules[0].passes,
+  encrypted,
+  ...more,
+});
+
+/** The recipient has no key any more. */
+function plan(firstDecision, passes, past = []) {
+  const possible = { smime: false, openpgp: false, pdf: true, webmail: true };
+  const recipients = [{ ...partner, possible, tls: { level: 'dane', cause: '' }, firstDecision }];
+  return decide(() => rules(passes), { mail, recipients, past, isPortalCopy: false, wordsGiven: [] })[0];
+}
+
+function outcome(...input) {
+  const { rule, copies, end } = plan(...input);
+  return (
+    end.reason ?? end.failure ?? `${rule}: ${copies.map(({ protection }) => protection.encrypt ?? 'plain')}`
+  );
+}
+
+describe('a message that was queued encrypted', () => {
+  it('follows the current rules if they protect as well', () => {
+    assert.equal(outcome(first([encrypt(['smime'])]), [encrypt(['webmail'])]), 'now: webmail');
+    assert.equal(outcome(first([encrypt(['smime'])]), [{ actions: [{ do: 'hold' }] }]), 'held by rule');
+  });
+
+  it('takes another method of its first rule, but not verified TLS', () => {
+    const passes = [encrypt(['smime', 'tls', 'pdf'])];
+    assert.equal(outcome(first(passes), [PLAIN]), 'first: pdf');
+    assert.equal(outcome(first(passes), passes), 'first: pdf');
+  });
+
+  it('is quarantined until a key arrives, instead of being bounced, redirected or sent unencrypted', () => {
+    for (const pass of [encrypt(['smime']), encrypt(['smime'], 'back-to-sender'), ARCHIVE]) {
+      const { end } = plan(first([encrypt(['smime'])]), [pass]);
+      assert.deepEqual([end.reason, end.waitsFor], ['protection-unavailable', ['smime']]);
+    }
+  });
+
+  it('keeps a hidden subject and its sign-in methods', () => {
+    const hidden = first([encrypt(['pdf'])], [{ ...SMIME, headers: 'hidden' }]);
+    assert.equal(plan(hidden, [encrypt(['pdf'])]).copies[0].protection.headers, 'hidden');
+    const password = first([encrypt(['webmail'])], [{ ...SMIME, encrypt: 'webmail', signIn: ['password'] }]);
+    assert.equal(outcome(password, [encrypt(['webmail'], 'hold', { signIn: ['email'] })]), 'first: webmail');
+  });
+
+  it('is still scanned if the current rule says so', () => {
+    const scanning = { actions: [{ do: 'scan' }, { do: 'sign' }] };
+    assert.ok(plan(first([encrypt(['pdf'])]), [scanning]).asks.scan);
+  });
+
+  it('is not archived twice', () => {
+    const passes = [ARCHIVE, encrypt(['smime', 'pdf'])];
+    assert.equal(outcome(first(passes, [SMIME], { served: [ARCHIVE.deliverTo] }), passes), 'now: pdf');
+  });
+
+  it('follows the current rules after an override', () => {
+    assert.equal(outcome(first([encrypt(['smime'])]), [PLAIN], [OVERRIDES.firstDecision]), 'now: plain');
+  });
+});
+
+describe('a message that was waiting', () => {
+  it('ends as its rule says', () => {
+    const waiting = (otherwise) => first([encrypt(['smime'], otherwise)], []);
+    assert.equal(outcome(waiting('clear'), [PLAIN]), 'now: plain');
+    assert.equal(outcome(waiting('back-to-sender'), [PLAIN]), 'recipient-key-missing');
+    assert.equal(outcome(waiting('hold'), [PLAIN]), 'protection-unavailable');
+    assert.equal(outcome(waiting('hold'), [encrypt(['pdf'])]), 'now: pdf');
+    assert.equal(outcome(first([encrypt(['pdf'])], []), [PLAIN]), 'first: pdf');
+  });
+});
+
+it('a message whose first decision is unknown is quarantined', () => {
+  assert.equal(outcome(first([PLAIN], [], { obstacle: 'unknown' }), [PLAIN]), 'first-decision-unknown');
+});
