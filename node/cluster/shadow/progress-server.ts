@@ -32,6 +32,11 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
   let decided: string[] = [];
   let outcomeTimer: NodeJS.Timeout | undefined;
 
+  function isOnlyQueued(spoolId: string): boolean {
+    const { held, delivered, left } = registry.get(spoolId)!;
+    return !held && delivered.size + left.size === 0;
+  }
+
   /** Most messages are delivered before then, and their holder never needs the outcome. */
   function sendOutcomeSoon(spoolId: string): void {
     if (decided.push(spoolId) > 1) return;
@@ -66,7 +71,8 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
       if (result === 'done') {
         changed.delete(one.spoolId);
         reconcile.done(one.spoolId);
-      } else if (result === 'progress' && one.type === 'decided' && !one.held) sendOutcomeSoon(one.spoolId);
+      } else if (result === 'progress' && one.type === 'decided' && isOnlyQueued(one.spoolId))
+        sendOutcomeSoon(one.spoolId);
       else if (result === 'progress') changed.add(one.spoolId);
       if (one.type === 'gone' && registry.get(one.spoolId)?.held) reconcile.compareSoon();
     }

@@ -60,7 +60,7 @@ describe('a message that was queued encrypted', () => {
   });
 
   it('is still scanned if the current rule says so', () => {
-    const scanning = { actions: [{ do: 'scan' }, { do: 'sign' }] };
+    const scanning = { actions: [{ do: 'scan', infected: 'hold', unscannable: 'hold' }, { do: 'sign' }] };
     assert.ok(plan(first([encrypt(['pdf'])]), [scanning]).asks.scan);
   });
 
