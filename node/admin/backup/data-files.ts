@@ -32,6 +32,25 @@ export const mailFolders = (layout: Layout): string[] => [
 export const ownerFolders = ({ shadow }: Layout): string[] =>
   entriesOf(shadow).flatMap((entry) => (entry.isDirectory() ? [join(shadow, entry.name)] : []));
 
+/** Includes a database that is being replaced, under its usual name. */
+export function subfolders(folder: string): string[] {
+  const names = entriesOf(folder).flatMap((entry) =>
+    entry.isFile() ? [] : entry.name.replace(TRANSIENT, ''),
+  );
+  return [...new Set(names)].map((name) => join(folder, name));
+}
+
+/** The journals come last, so that they have every line that their readers have not reached. */
+const historyFolders = (layout: Layout): string[] => [
+  layout.traceIndex,
+  layout.reportCounts,
+  ...subfolders(layout.traceCopyIndexes),
+  layout.trace,
+  ...subfolders(layout.traceCopies),
+];
+
+const webmailRows = ({ webmail }: Layout): string => join(webmail, 'rows');
+
 export const isMessage = (layout: Layout, path: string): boolean =>
   path.startsWith(`${layout.shadow}/`)
     ? path.endsWith(MAIL_FILE)
@@ -49,9 +68,15 @@ function excludedPaths(layout: Layout): ReadonlySet<string> {
     ...['log', 'head', 'open', 'snapshots', 'rebuilt', 'purge'].map((name) => join(ledger, name)),
     layout.etcd,
     // Can be rebuilt.
-    ...[join(root, 'cache'), join(root, 'models'), join(web, 'trace-index'), join(web, 'trace-copies')],
-    // A database that cannot be copied while it is open. It is rebuilt as far back as the trace journals reach.
-    join(web, 'report-counts'),
+    join(root, 'cache'),
+    join(root, 'models'),
+    // An erasure may finish during the backup, so all are applied again after a restore.
+    layout.erasureProgress,
+    // Copied as snapshots.
+    ...historyFolders(layout),
+    webmailRows(layout),
+    layout.traceCopyIndexes,
+    layout.traceCopies,
     // Messages that are not yet accepted, or already finished.
     ...[layout.spoolIncoming, layout.spoolSpare, layout.scratch, layout.queueIncoming, layout.queueSpare],
     ...[layout.webmailIncoming, layout.webmailSpare, layout.portalIncoming, layout.portalSpare],
@@ -66,7 +91,7 @@ const TRANSIENT = /\.(tmp|new)$|^before-join-/;
 
 /**
  * Yields paths, listing each folder only when it is reached. Message files can be yielded repeatedly; the caller copies
- * each once.
+ * each once. A path that ends in a slash is a folder whose files must be copied as of one moment (folder-snapshot.ts).
  */
 export function* dataFiles(layout: Layout): Generator<string> {
   const excluded = excludedPaths(layout);
@@ -80,9 +105,11 @@ export function* dataFiles(layout: Layout): Generator<string> {
   yield* filesIn(messages(), 'messages');
   yield* filesIn([...markers, ...ownerFolders(layout)], 'records');
   yield* filesIn(messages(), 'messages');
+  yield `${webmailRows(layout)}/`; // Before its files: webmail recovers a file without a row, but not the reverse.
   yield* filesBelow(layout.root, new Set([...excluded, ...messages(), ...markers]));
   // After a restore, other processes need these before `web` has started.
   yield* [layout.sharedSettings, layout.tlsRoots].filter((path) => existsSync(path));
+  yield* historyFolders(layout).map((folder) => `${folder}/`);
 }
 
 export function* filesBelow(folder: string, excluded: ReadonlySet<string> = new Set()): Generator<string> {

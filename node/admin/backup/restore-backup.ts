@@ -16,6 +16,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { journalPath } from '#node/storage/queue/queue-state.ts';
 import { mailFolders, ownerFolders } from './data-files.ts';
 import { type RestoredSettings, restoreSettings } from './restore-settings.ts';
 import { type EncryptedBackup, unpackBackup, unpackedLayout } from './unpack-backup.ts';
@@ -109,7 +110,13 @@ function lockEmptyFolder({ root, processLocks, unpacked }: Layout): void {
 /** Also drops the shadow copies of other gateways' messages, which this one would deliver after `cluster recover`. */
 function dropMail(layout: Layout): void {
   const folders = [
-    ...[...mailFolders(layout), layout.spoolDone, layout.queueState, layout.queueCommands],
+    ...[
+      ...mailFolders(layout),
+      layout.spoolDone,
+      journalPath(layout),
+      layout.webmailState,
+      layout.queueCommands,
+    ],
     ...ownerFolders(layout),
   ];
   for (const folder of folders) rmSync(folder, { recursive: true, force: true });

@@ -16,6 +16,7 @@ import { ENTRY, type Manifest, verifyManifest } from '#node/admin/backup/format/
 import { type TarEntry, TarReader } from '#node/admin/backup/format/tar.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { restoreCheckpoints } from './restore-checkpoints.ts';
 
 const BUFFERED_BYTES_MAX = 64 * 1024 * 1024; // For entries read into memory. A log chunk is just over a megabyte.
 const FILE_ENTRY = /^(data\/(?!ledger\/log\/)|settings\/)/;
@@ -39,6 +40,7 @@ export async function unpackBackup(
     const manifest = await unpackEntries(new TarReader(content), log, { folder, durable });
     await log.finish();
     for (const path of manifest.withdrawn) rmSync(pathOf(folder, ENTRY.data + path), { force: true });
+    await restoreCheckpoints(unpackedLayout(folder), manifest);
     return manifest;
   } catch (error) {
     throw error instanceof LogError ? damagedBackup(error.message) : error;

@@ -3,10 +3,12 @@
  *
  * The log is copied after the files, so that it has every key and password that the copied messages need.
  */
+
 import { createHash } from 'node:crypto';
-import { type Stats, statSync } from 'node:fs';
-import { type FileHandle, open, readFile } from 'node:fs/promises';
+import { closeSync, read, type Stats, statSync } from 'node:fs';
+import { open, readFile } from 'node:fs/promises';
 import { relative } from 'node:path';
+import { promisify } from 'node:util';
 import type { LogChunk } from '#consensus/log-copy.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { BACKUP_FORMAT, ENTRY, type Manifest, signedManifest } from '#node/admin/backup/format/manifest.ts';
@@ -19,8 +21,10 @@ import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { dataFiles, isMessage, MAIL_FILE } from './data-files.ts';
+import { type OpenFile, snapshotFolder } from './folder-snapshot.ts';
 
 const READ_BYTES = 256 * 1024;
+const readAt = promisify(read);
 
 /** The vendor's library; the PIN, which must not be stored with what it protects; and a folder that is filled externally. */
 const EXCLUDED_SETTINGS = ['hsm.module', 'hsm.pin.file', 'validate.listsFolder'];
@@ -47,13 +51,14 @@ export async function writeBackup({ settings, name, madeAtMs }: BackupRequest, o
     const head = tarHeader({ name: entry, sizeBytes: bytes.length, changedAtMs: madeAtMs });
     return write(Buffer.concat([head, bytes, paddingOf(bytes.length)]));
   };
-  const withdrawn = await writeData(layout, write);
+  const { withdrawn, journalInodes } = await writeData(layout, write);
   const files = await writeSettings(settings, add);
   const position = await writeLog(layout, add);
   const { signer, publicKey } = loadIdentity(layout.ledger, settings.node);
   const manifest: Manifest = {
     ...{ format: BACKUP_FORMAT, name, madeAtMs, position, withdrawn, ...files },
     ...{ gateway: settings.node, hostname: settings.hostname, version: VERSION },
+    journalInodes,
     publicKey: publicKey.toString('base64url'),
     digest: hash.copy().digest('hex'),
   };
@@ -62,37 +67,65 @@ export async function writeBackup({ settings, name, madeAtMs }: BackupRequest, o
   return writtenBytes;
 }
 
-/** Returns the paths whose entries must be ignored. */
-async function writeData(layout: Layout, write: Write): Promise<string[]> {
+async function writeData(
+  layout: Layout,
+  write: Write,
+): Promise<Pick<Manifest, 'withdrawn' | 'journalInodes'>> {
+  const journalInodes: Record<string, number> = {};
   const copied = new Set<string>();
   const withdrawn = new Set<string>();
   for (const path of dataFiles(layout)) {
+    if (path.endsWith('/')) {
+      Object.assign(journalInodes, await writeSnapshot(layout, path.slice(0, -1), write));
+      continue;
+    }
     if (copied.has(path)) continue;
     const file = await open(path).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'ENOENT') throw error;
     });
     if (!file) continue;
     const relativePath = relative(layout.root, path);
-    const isIntact = await writeFile(file, path, ENTRY.data + relativePath, write).finally(() =>
-      file.close(),
-    );
+    const isIntact = await file
+      .stat()
+      .then((stats) => writeFile({ path, fd: file.fd, stats }, ENTRY.data + relativePath, write))
+      .finally(() => file.close());
     if (!isIntact) withdrawn.add(relativePath);
     else {
       withdrawn.delete(relativePath);
       if (isMessage(layout, path)) copied.add(path);
     }
   }
-  return [...withdrawn];
+  return { withdrawn: [...withdrawn], journalInodes };
+}
+
+/** Returns the inodes of the journals among the files. */
+async function writeSnapshot(layout: Layout, folder: string, write: Write): Promise<Record<string, number>> {
+  const journalInodes: Record<string, number> = {};
+  const files = await snapshotFolder(folder);
+  try {
+    for (const file of files) {
+      const relativePath = relative(layout.root, file.path);
+      if (!(await writeFile(file, ENTRY.data + relativePath, write)))
+        throw new BackupError(`${file.path} was truncated during the backup. Try again.`);
+      if (relativePath.endsWith('.jsonl')) journalInodes[relativePath] = file.stats.ino;
+    }
+  } finally {
+    for (const { fd } of files) closeSync(fd);
+  }
+  return journalInodes;
 }
 
 /** Writes the file at the size it had when opened. Returns false if what was written is not its true content. */
-async function writeFile(file: FileHandle, path: string, name: string, write: Write): Promise<boolean> {
-  const before = await file.stat();
+async function writeFile(
+  { path, fd, stats: before }: OpenFile,
+  name: string,
+  write: Write,
+): Promise<boolean> {
   await write(tarHeader({ name, sizeBytes: before.size, changedAtMs: before.mtimeMs }));
   let isComplete = true;
   for (let at = 0; at < before.size; at += READ_BYTES) {
     const chunk = Buffer.alloc(Math.min(READ_BYTES, before.size - at));
-    const { bytesRead } = await file.read(chunk, 0, chunk.length, at);
+    const { bytesRead } = await readAt(fd, chunk, 0, chunk.length, at);
     isComplete &&= bytesRead === chunk.length;
     await write(chunk);
   }

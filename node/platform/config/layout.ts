@@ -166,6 +166,13 @@ function pathsUnder(root: string) {
     conversations: at('conversations'),
     /** The files of the `web` process. */
     web: at('web'),
+    /** What `web` derives from the trace journals and their copies. It reaches further back than they do. */
+    traceIndex: at('web', 'trace-index'),
+    traceCopyIndexes: at('web', 'trace-copies'),
+    reportCounts: at('web', 'report-counts'),
+    flowCounts: at('web', 'flow.json'),
+    /** The erasures that have been applied to this gateway's files. */
+    erasureProgress: at('web', 'erased.json'),
     webSocket: at('run', 'web.sock'),
     /** Served by `web`: `peer` forwards trace queries from other gateways. */
     traceSocket: at('run', 'trace.sock'),

@@ -42,6 +42,8 @@ const manifestSchema = z.object({
   digest: z.string(),
   /** Paths under `data/` whose files changed while being read. They are treated as absent. */
   withdrawn: z.array(z.string()),
+  /** The inode that each trace journal had, by its path under `data/`. Absent up to release 0.3.0. */
+  journalInodes: z.record(z.string(), z.number()).optional(),
   /** Files referenced by the settings. `inData` is the path relative to the data folder, if the file is inside it. */
   named: z.array(namedFile.extend({ inData: z.string().optional() })),
   /** Files referenced by the settings but not included in the backup. */

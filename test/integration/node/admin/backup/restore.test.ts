@@ -34,7 +34,7 @@ import { type RealParts, realParts } from '../../../../support/node/admin/server
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-restore-'));
 const key = await newAgeKey();
-const LONG_NAME = join('trace', 'a'.repeat(80), `${'ü'.repeat(60)}.jsonl`);
+const LONG_NAME = join('web', 'a'.repeat(80), `${'ü'.repeat(60)}.jsonl`);
 let stage: RealParts;
 let good: Buffer;
 
@@ -87,7 +87,7 @@ before(async () => {
     { address: 'alice@example.org', technology: 'smime' },
     stage.by('cli'),
   );
-  put(join(stage.parts.layout.root, LONG_NAME), 'a line of a trace\n');
+  put(join(stage.parts.layout.root, LONG_NAME), 'a line\n');
   put(join(stage.parts.layout.spoolHold, 'held.sgf'), randomBytes(300_000));
   good = await backup();
 });
@@ -105,7 +105,7 @@ describe('a backup', () => {
     assert.ok(names.includes(`data/${LONG_NAME}\n`));
     const { layout, done } = restore(good);
     assert.equal((await done).proof.key, 'used');
-    assert.equal(readFileSync(join(layout.root, LONG_NAME), 'utf8'), 'a line of a trace\n');
+    assert.equal(readFileSync(join(layout.root, LONG_NAME), 'utf8'), 'a line\n');
   });
 
   it('contains the log at one position, despite concurrent appends', async () => {
@@ -205,7 +205,7 @@ describe('a restore', () => {
 
   it("rejects a modified and re-encrypted backup, and another gateway's backup", async () => {
     const plain = await plainOf(good);
-    plain.write('A LINE', plain.indexOf('a line of a trace'));
+    plain.write('A LINE', plain.indexOf('a line'));
     await refused(/changed after the gateway signed it/, await sealedOf(plain));
     await refused(/is signed by [0-9a-f]{32}, not by 0123/, good, { signer: '0123' });
   });
