@@ -71,6 +71,7 @@ export function adminJobs(
       detached: true,
       run: () => deps.eraseLocally(),
     },
+    { name: 'delete expired records', ...FREQUENT_JOB, intervalMs: 10 * SECOND_MS, run: deps.retention.poll },
     {
       name: 'update domain key statements',
       ...FREQUENT_JOB,

@@ -88,6 +88,7 @@ import {
   networkAlerts,
   networkService,
 } from '#node/admin/features/system/network/network-service.ts';
+import type { Retention } from '#node/admin/features/system/retention/retention.ts';
 import { serverCertificates } from '#node/admin/features/system/server-certificates/server-certificates.ts';
 import { addressAlerts } from '#node/admin/features/system/service-address/address-alerts.ts';
 import type { AddressKeeper } from '#node/admin/features/system/service-address/address-keeper.ts';
@@ -151,6 +152,7 @@ export interface ServerDeps extends ServiceDeps {
   readonly queue: Omit<QueueService, keyof DigestService>;
   readonly readings: ReturnType<typeof readings>;
   readonly eraseLocally: EraseLocally;
+  readonly retention: Retention;
 }
 
 /** Builds the services for the present. `services.past` builds those of past moments on demand. */
@@ -204,6 +206,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     issuers: issuerAlerts(models),
     channels: channelAlerts(deps),
     backup: backupAlerts(deps),
+    retention: () => deps.retention.alerts(),
     routes: routeAlerts(deps),
     conversations: conversationAlerts(models),
     sms: smsAlerts(deps),

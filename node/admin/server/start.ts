@@ -18,6 +18,7 @@ import { openReportTally } from '#node/admin/features/monitoring/reports/report-
 import { localRecords, recordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
 import { endpointsHandler } from '#node/admin/features/system/endpoints/known-gateways.ts';
+import { createRetention } from '#node/admin/features/system/retention/retention.ts';
 import { addressKeeper } from '#node/admin/features/system/service-address/address-keeper.ts';
 import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { localErasure } from '#node/admin/features/users/erasure/local-erasure.ts';
@@ -34,8 +35,10 @@ import { servePublicKeys } from '#node/partners/key-server/backend/server.ts';
 import { type Publications, publicationAt } from '#node/partners/key-server/serve-publications.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import { validateClient } from '#node/pki/revocation/client.ts';
+import { watchClock } from '#node/platform/clock/clock-watch.ts';
 import { timeZoneOf } from '#node/platform/config/time-zone.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
@@ -85,10 +88,9 @@ export const start: StartProcess = async (context) => {
   };
   const reader = shutdown.add(recordReader(layout));
   const isOurs = (address: string): boolean => models.people.domainOf(address) !== null;
-  const keptDays = settings.protect.tracesKeptDays;
   const timeZone = timeZoneOf(settings);
-  const traces = shutdown.add(await localTraces(layout, log, localRecords(reader, models), isOurs, keptDays));
-  const tally = shutdown.add(await openReportTally(layout, log, { isOurs, timeZone, keptDays }));
+  const traces = shutdown.add(await localTraces(layout, log, localRecords(reader, models), isOurs));
+  const tally = shutdown.add(await openReportTally(layout, log, { isOurs, timeZone }));
   const ownReports = localReports(tally, (address) => models.people.organisationOf(address));
   const gateways = shutdown.add(otherGateways(cluster));
   const queryGateways = gatewayQuerier(traces, others, gateways);
@@ -103,6 +105,7 @@ export const start: StartProcess = async (context) => {
   const baseDeps = { ...deps, fetch, readings: readings(), alertMonitor, backups, address };
   const outbox = shutdown.add(sessionOutbox(baseDeps, localStore(layout, 'sessions', log)));
   const codes = codeClaims({ ...deps, cluster, others }, localStore(layout, 'used-codes', log));
+  const removalDeps = { ...deps, traces, alertMonitor, oneAtATime: concurrencyLimit(1) };
   const sources = {
     ...baseDeps,
     outbox,
@@ -117,7 +120,8 @@ export const start: StartProcess = async (context) => {
     localReports: ownReports,
     queue,
     archive: quarantine,
-    eraseLocally: localErasure({ ...deps, traces, reader, alertMonitor }),
+    eraseLocally: localErasure({ ...removalDeps, reader }),
+    retention: createRetention({ ...removalDeps, tally, clock: watchClock(layout, log) }),
   };
   const { services, trace, checklist, drill, upgrading, tls, sharedSettings, rootJobs, within } =
     shutdown.add(createServices(sources, ACCESS_RULES));

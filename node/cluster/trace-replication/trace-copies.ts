@@ -5,10 +5,10 @@
  * `from` is the position in the owner's journal that the copy must have reached, and `at` is the position after the new
  * lines (`<inode>.<offset>`, opaque to the holder). The response is 204 once they are stored, or 409 with `{at}`, the
  * position from which the owner should continue (null if unknown). A crash can duplicate lines, which readers tolerate.
- * The copy of a departed gateway is removed when its last line is older than the trace retention period.
+ * `web` expires the lines, and removes the folder of a gateway that has sent none for the retention period.
  */
 
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type ClosableRoute,
@@ -17,14 +17,11 @@ import {
   type PeerRequest,
   wholeBody,
 } from '#node/cluster/peer/link/peer-route.ts';
-import { RETENTION_DAYS_MAX } from '#node/platform/config/retention.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { type RotatedFile, rotatedFile } from '#node/platform/files/rotated-file.ts';
 import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
 
 const CHUNK_BYTES_MAX = 8 * 1024 * 1024; // Fits a 1 MB chunk plus the line for a message with thousands of recipients.
-const RETENTION_MS = RETENTION_DAYS_MAX * 86_400_000;
-const PRUNE_EVERY_MS = 3_600_000;
 const POSITION = /^\d{1,20}\.\d{1,16}$/;
 
 interface JournalCopy {
@@ -35,9 +32,6 @@ interface JournalCopy {
 
 export function traceCopies(root: string): ClosableRoute {
   const copies = new Map<string, JournalCopy>();
-  const pruning = setInterval(() => prune(root, Date.now() - RETENTION_MS, forget), PRUNE_EVERY_MS);
-  pruning.unref();
-  prune(root, Date.now() - RETENTION_MS, forget);
 
   function forget(owner: string): void {
     for (const journal of JOURNALS) {
@@ -49,6 +43,7 @@ export function traceCopies(root: string): ClosableRoute {
   function copyOf(owner: string, journal: JournalName): JournalCopy {
     const key = `${owner}/${journal}`;
     const folder = join(root, owner);
+    if (!existsSync(folder)) forget(owner);
     const known = copies.get(key) ?? {
       file: rotatedFile(folder, journal),
       at: readPosition(join(folder, `${journal}.at`)),
@@ -81,7 +76,6 @@ export function traceCopies(root: string): ClosableRoute {
   return {
     route: { method: 'PUT', prefix: 'trace', handle: put },
     close() {
-      clearInterval(pruning);
       for (const { file } of copies.values()) file.close();
     },
   };
@@ -93,16 +87,5 @@ function readPosition(path: string): string | null {
     return POSITION.test(text) ? text : null;
   } catch {
     return null; // There is no file before the first chunk.
-  }
-}
-
-function prune(root: string, beforeMs: number, forget: (owner: string) => void): void {
-  mkdirSync(root, { recursive: true, mode: FOLDER_MODE });
-  for (const owner of readdirSync(root)) {
-    const folder = join(root, owner);
-    const newestMs = Math.max(0, ...readdirSync(folder).map((name) => statSync(join(folder, name)).mtimeMs));
-    if (newestMs >= beforeMs) continue;
-    forget(owner);
-    rmSync(folder, { recursive: true, force: true });
   }
 }

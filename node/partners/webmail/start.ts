@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
+import { retentionClock } from '#node/platform/clock/retention-clock.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -61,7 +62,12 @@ export const start: StartProcess = async (processContext) => {
   store.onUnreadable = (mailbox, message) => writeNote(expiredUnreadNote(mailbox, message, Date.now()));
   const time = gatewayTime();
   const keepMs = (): number => (shared?.keepDays ?? KEEP_DAYS) * DAY_MS;
-  const sweep = startSweep({ store, nowMs: time.now, keepMs, log });
+  const clock = retentionClock(join(folder, 'retention-clock.json'));
+  const expiryTime = (): number | null => {
+    const nowMs = time.now();
+    return nowMs !== null && clock.accepts(nowMs) ? nowMs : null;
+  };
+  const sweep = startSweep({ store, nowMs: expiryTime, keepMs, log });
   const certificate = await listenerCertificate(context, 'webmail');
   let currentCertificate: ServerCertificate | null = certificate.first;
   const failed = failedSignIns(join(folder, 'failed-sign-ins.json'));
@@ -89,7 +95,7 @@ export const start: StartProcess = async (processContext) => {
       shared = received;
     },
   });
-  const stopTimers = startMessageTimers(store, writeNote, time.now, log);
+  const stopTimers = startMessageTimers(store, writeNote, expiryTime, log);
   const receiver = submissionReceiver({
     store,
     outbox,

@@ -44,7 +44,7 @@ export interface AuthorityWatch {
   untrusted(signer: X509Certificate, authority: X509Certificate): void;
   /** Called when a message has passed through the pipeline. */
   mail(verdict: Verdict): void;
-  /** Removes erased addresses from the examples. */
+  /** Removes erased addresses from the examples, and the CAs that are no longer used. */
   forget(isErased: (address: string, sinceMs: number) => boolean): void;
   stop(): void;
 }
@@ -90,9 +90,10 @@ export function watchAuthorities(
     forget(isErased) {
       for (const item of seen.values()) {
         const addresses = item.addresses.filter((address) => !isErased(address, item.firstAtMs));
-        if (addresses.length === item.addresses.length) continue;
+        const isUnused = item.lastAtMs < nowMs() - UNUSED_MS;
+        if (!isUnused && addresses.length === item.addresses.length) continue;
         // A CA that has no other signer may be the person's own.
-        if (addresses.length === 0) seen.delete(item.sha256);
+        if (isUnused || addresses.length === 0) seen.delete(item.sha256);
         else seen.set(item.sha256, { ...item, addresses });
         writeTimer ??= setTimeout(write, WRITE_MS);
       }

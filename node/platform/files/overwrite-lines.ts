@@ -34,17 +34,23 @@ export async function overwriteLines(
     );
     if (bytesRead === 0) break;
     rest = Buffer.concat([rest, buffer.subarray(0, bytesRead)]);
-    for (let length = rest.indexOf(0x0a); length !== -1; length = rest.indexOf(0x0a)) {
-      const edited = edit(rest.toString('utf8', 0, length));
+    let lineStart = 0;
+    const changes: { from: number; to: number }[] = [];
+    for (let lineEnd = rest.indexOf(0x0a); lineEnd !== -1; lineEnd = rest.indexOf(0x0a, lineStart)) {
+      const edited = edit(rest.toString('utf8', lineStart, lineEnd));
       if (edited !== null) {
-        const line = Buffer.alloc(length, ' ');
-        line.write(edited);
-        await file.write(line, 0, length, offset);
-        isChanged = true;
+        rest.subarray(lineStart, lineEnd).fill(' ').write(edited);
+        const previous = changes.at(-1);
+        // Adjacent lines share a write.
+        if (previous?.to === lineStart - 1) previous.to = lineEnd;
+        else changes.push({ from: lineStart, to: lineEnd });
       }
-      offset += length + 1;
-      rest = rest.subarray(length + 1);
+      lineStart = lineEnd + 1;
     }
+    for (const { from, to } of changes) await file.write(rest, from, to - from, offset + from);
+    isChanged ||= changes.length > 0;
+    offset += lineStart;
+    rest = rest.subarray(lineStart);
   }
   if (isChanged) await file.datasync();
   return { offset, isChanged };

@@ -5,14 +5,13 @@
  * are stored elsewhere.
  * Errors: a write failure never stops or delays a message. `onError` is called once per run of failures, and records
  * are dropped until writing works again.
- * Limits: a file is closed after FILE_BYTES_MAX or FILE_SPAN_MS. It is deleted whole when its first record reaches the
+ * Limits: a file is closed after FILE_BYTES_MAX or FILE_SPAN_MS. It is deleted whole when that span has passed the
  * retention period, or when the total exceeds ALL_BYTES_MAX.
  */
 
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -23,7 +22,7 @@ const BATCH_MS = 100; // Batches concurrent records without a delay that an oper
 const BATCH_CHARS_MAX = 1024 * 1024;
 const WAITING_CHARS_MAX = 32 * 1024 * 1024; // The backlog while the disk hangs. Further records are dropped.
 const FILE_BYTES_MAX = 8 * 1024 * 1024; // A file is read whole; this is about 20,000 messages.
-const FILE_SPAN_MS = 6 * 3_600_000; // A record is deleted at most this long before its retention period ends.
+const FILE_SPAN_MS = 6 * 3_600_000; // A record is deleted at most this long after its retention period ends.
 const ALL_BYTES_MAX = 2 * 1024 * 1024 * 1024; // About five million messages.
 const PRUNE_EVERY_MS = 600_000;
 
@@ -38,7 +37,6 @@ export interface RecordWriterOptions {
   readonly folder: string;
   /** The path of the public key that records are sealed to. */
   readonly publicKey: string;
-  readonly keptMs: number;
   readonly nowMs: () => number;
   readonly onError: (error: Error) => void;
   readonly fileBytesMax?: number;
@@ -54,7 +52,7 @@ interface OpenFile {
 }
 
 export function recordWriter(options: RecordWriterOptions): RecordWriter {
-  const { folder, keptMs, nowMs, onError, fileBytesMax = FILE_BYTES_MAX } = options;
+  const { folder, nowMs, onError, fileBytesMax = FILE_BYTES_MAX } = options;
   let lines: string[] = [];
   let batchChars = 0;
   let waitingChars = 0;
@@ -70,10 +68,14 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
   }
   const removeOld = (): void => {
     try {
-      prune(folder, nowMs() - keptMs, options.allBytesMax ?? ALL_BYTES_MAX);
+      prune(folder, options.allBytesMax ?? ALL_BYTES_MAX);
     } catch (error) {
       failed(error as Error);
     }
+    // An open file would stay on the disk after it has expired.
+    writing = writing
+      .then(() => (file && nowMs() - file.beginsMs > FILE_SPAN_MS ? endFile() : undefined))
+      .catch(failed);
   };
   removeOld();
   const pruning = setInterval(removeOld, PRUNE_EVERY_MS);
@@ -146,13 +148,19 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
   };
 }
 
-/** Deletes the files that begin before `beforeMs`, and the oldest ones if the total is too large. */
-function prune(folder: string, beforeMs: number, allBytesMax: number): void {
+/** Deletes the oldest files if the total is too large. */
+function prune(folder: string, allBytesMax: number): void {
   let bytes = 0;
-  for (const { path, beginsMs } of recordFilesIn(folder).reverse()) {
-    bytes += statSync(path).size;
-    if (beginsMs < beforeMs || bytes > allBytesMax) rmSync(path, { force: true });
+  for (const { path } of recordFilesIn(folder).reverse()) {
+    bytes += statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+    if (bytes > allBytesMax) rmSync(path, { force: true });
   }
+}
+
+/** Deletes the files in which every record is older than `beforeMs`. */
+export function expireRecords(folder: string, beforeMs: number): void {
+  for (const { path, beginsMs } of recordFilesIn(folder))
+    if (beginsMs + FILE_SPAN_MS < beforeMs) rmSync(path, { force: true });
 }
 
 /**
@@ -171,7 +179,6 @@ export function keepRecords(
   return recordWriter({
     folder: layout.decisions,
     publicKey: layout.decisionsPublicKey,
-    keptMs: protect.decisionsKeptDays * DAY_MS,
     nowMs: Date.now,
     onError: (error) => log.error({ error: error.message }, 'could not write decision records'),
   });

@@ -1,8 +1,8 @@
-/** Removes erased addresses from the queue journal, which keeps the states of departed messages until it is compacted. */
+/** Removes erased and expired addresses from the queue journal, which keeps the states of departed messages until it is compacted. */
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { editingFile, overwriteLines } from '#node/platform/files/overwrite-lines.ts';
-import { journalPath, parseJournalLine } from './queue-state.ts';
+import { journalPath, parseJournalLine, type QueuedState } from './queue-state.ts';
 
 /** The state of a message that still waits is never changed. */
 export function scrubQueueJournal(layout: Layout, scrub: RecordScrubber): Promise<void> {
@@ -21,4 +21,11 @@ export function scrubQueueJournal(layout: Layout, scrub: RecordScrubber): Promis
       return line && 'queueId' in line && !waiting.has(line.queueId) ? scrub(text, line.queuedAtMs) : null;
     });
   });
+}
+
+/** Replaces the states of departed messages with the line that records their departure. */
+export function expireQueueJournal(layout: Layout, beforeMs: number): Promise<void> {
+  return scrubQueueJournal(layout, (text, queuedAtMs = 0) =>
+    queuedAtMs < beforeMs ? JSON.stringify({ gone: (JSON.parse(text) as QueuedState).queueId }) : null,
+  );
 }

@@ -28,6 +28,9 @@ interface OpenFile {
   readonly inode: number;
 }
 
+/** An expired line (expire-journals.ts). */
+export const isBlank = (line: string): boolean => line.trimStart() === '';
+
 function openOne(path: string): OpenFile | null {
   try {
     const fd = openSync(path, 'r');
@@ -92,7 +95,7 @@ function* linesOf({ fd, inode }: OpenFile, start: number): Generator<TailPiece> 
     for (let next = endOfLines(bytes, end); next > end; next = endOfLines(bytes, end)) {
       const lines = bytes.toString('utf8', end, next - 1).split('\n');
       end = next;
-      yield { lines, checkpoint: { inode, offset: restAt + end } };
+      yield { lines: lines.filter((line) => !isBlank(line)), checkpoint: { inode, offset: restAt + end } };
     }
     rest = bytes.subarray(end);
     restAt += end;

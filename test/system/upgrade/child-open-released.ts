@@ -217,6 +217,16 @@ async function opens(): Promise<void> {
     expected.mails.finished.filter((id: string) => !traces.includes(id)),
     [],
   );
+  if (hasFormat4) {
+    // The journals no longer have the mail to this domain. The month is incomplete, so the exit code is 1.
+    const command = 'report --month 2026-12';
+    const { stdout } = await sealgate(...command.split(' '), '--json', '--config', configs[0]!).catch(
+      (error) => error,
+    );
+    const earlier = ({ rows }: { rows: Row[] }): unknown =>
+      rows.find(({ domain }) => domain === 'earlier.example.org')!.total;
+    assert.equal(earlier(JSON.parse(stdout)), earlier(expected.answers[command]));
+  }
   for (const { sender, partner, password } of expected.pdfPasswords) {
     const request = { sender, recipient: partner, number: 1, reason: 'test' };
     assert.equal((await admin.change<Row>('pdf.show', request)).password, password);

@@ -189,6 +189,8 @@ const KINDS: Readonly<Record<AlertCode, Kind>> = {
     'system upload-certificate {{name}} FILE --shared --reason TEXT',
   ),
   'certificate-key-renewing': shared('/system/certificates', 'system certificates'),
+  'retention-paused': local('/system/machines'),
+  'retention-failed': local('/system/machines'),
   'acts-unrecorded': local('/system/machines'),
   'gateway-stopped': urgent(local('/system/machines', 'system run-level running --reason TEXT')),
   'gateway-draining': urgent(local('/system/machines', 'system run-level running --reason TEXT')),

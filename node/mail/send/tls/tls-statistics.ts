@@ -5,9 +5,12 @@
 
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { failureTypeOf } from '#node/mail/smtp-client/tls/tls-failure.ts';
 import type { TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { textOf } from '#node/mail/smtp-client/tls/tlsa.ts';
+import { retentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -53,6 +56,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
   let results = new Map(Object.entries(readTlsResults(layout, day)));
   let isChanged = false;
   let writing = Promise.resolve();
+  const clock = retentionClock(join(tlsResultsFolder(layout), 'retention-clock.json'));
 
   async function write(): Promise<void> {
     if (!isChanged) return;
@@ -80,7 +84,14 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
     await save();
     day = today;
     results = new Map(Object.entries(readTlsResults(layout, day)));
-    for (const old of daysWithResults(layout).slice(0, -RETENTION_DAYS)) rmSync(tlsResultsFile(layout, old));
+  }
+
+  function expire(): void {
+    const days = daysWithResults(layout);
+    const nowMs = now();
+    if (days.length === 0 || !clock.accepts(nowMs)) return;
+    const oldest = dayOf(nowMs - RETENTION_DAYS * DAY_MS);
+    for (const old of days) if (old < oldest) rmSync(tlsResultsFile(layout, old));
   }
 
   function policyAt(domain: string, requirement: TlsRequirement): PolicyResults | null {
@@ -107,7 +118,10 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
       policy.faults.push({ type, code, host, address, from, sessions: 1 });
   }
 
-  const jobs = startJobs(log, [{ name: 'save TLS statistics', intervalMs: WRITE_MS, run: rotate }]);
+  const jobs = startJobs(log, [
+    { name: 'save TLS statistics', intervalMs: WRITE_MS, run: rotate },
+    { name: 'delete expired TLS statistics', intervalMs: WRITE_MS, runAtStart: true, run: expire },
+  ]);
   return {
     note({ domain, requirement, fault, ...where }) {
       const policy = policyAt(domain, requirement);

@@ -3,7 +3,7 @@
  * search for part of an address reads this list and then the posting lists of the addresses that it has found.
  */
 
-import { NO_VALUE, type Store } from './trace-postings.ts';
+import type { Store } from './trace-postings.ts';
 import { termOf, termPrefix } from './trace-terms.ts';
 
 const PREFIX = 'address!';
@@ -39,14 +39,13 @@ export async function isKnownTerm(store: Store, term: string): Promise<boolean> 
   return first !== undefined;
 }
 
-/** Deletes those of the keys whose address no longer occurs in any message. */
+/** Deletes those of the keys whose address no longer occurs in any message. Nothing may be indexed meanwhile. */
 export async function forgetUnused(store: Store, keys: Iterable<string>): Promise<void> {
   for (const key of keys) {
     const address = key.slice(PREFIX.length);
-    const isUsed = async (): Promise<boolean> =>
-      (await isKnownTerm(store, termOf('to', address))) || isKnownTerm(store, termOf('from', address));
-    if (await isUsed()) continue;
-    await store.del(key);
-    if (await isUsed()) await store.put(key, NO_VALUE); // A message was indexed in between.
+    const isUsed =
+      (await isKnownTerm(store, termOf('to', address))) ||
+      (await isKnownTerm(store, termOf('from', address)));
+    if (!isUsed) await store.del(key);
   }
 }

@@ -5,7 +5,6 @@
  * Counts and journal offsets are saved together, so a crash never counts anything twice. If the file is missing, the
  * journals are counted from the start.
  */
-import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -48,7 +47,7 @@ export type FlowTotals = Readonly<Pick<Tally, 'totals' | 'transit'>>;
 export type FlowTally = ReturnType<typeof openFlowTally>;
 
 export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs) {
-  const path = join(layout.web, 'flow.json');
+  const path = layout.flowCounts;
   const saved = readSaved(path, tallySchema);
   const tally = saved ?? { tails: {}, totals: {}, transit: { within: {}, count: 0, sumMs: 0 }, hours: {} };
   const logFromMs = saved ? 0 : performance.timeOrigin; // Do not log 90 days of history on a recount.
@@ -87,8 +86,6 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs) {
   function save(): void {
     savedAtMs = performance.now();
     if (!isChanged) return;
-    const oldest = Date.now() / HOUR_MS - HOURS_KEPT;
-    for (const hour of Object.keys(tally.hours)) if (Number(hour) < oldest) delete tally.hours[hour];
     writeDurable(path, JSON.stringify(tally));
     isChanged = false;
   }
@@ -110,6 +107,12 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs) {
       // An hour with an empty queue is saved with the next message or on close, so that an idle gateway writes nothing.
       if (ageMs > 0) isChanged = true;
       else hasIdleHours = true;
+    },
+    /** Counts the new lines, and drops the hours that no chart shows. */
+    async expire(nowMs: number): Promise<void> {
+      await catchUp();
+      const oldest = nowMs / HOUR_MS - HOURS_KEPT;
+      for (const hour of Object.keys(tally.hours)) if (Number(hour) < oldest) delete tally.hours[hour];
     },
     close(): Promise<void> {
       isChanged ||= hasIdleHours;

@@ -3,17 +3,19 @@
  * of trace-query.ts.
  */
 
-import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { LocalRecords } from '#node/admin/features/policy/records/record-reader.ts';
+import { namesIn } from '#node/cluster/shadow/local-messages.ts';
 import { inactiveSummaries } from '#node/pki/validation/inactive-certificates.ts';
 import { readSeenAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import type { IsOurs } from './flow-counts.ts';
 import { type FlowTally, openFlowTally } from './flow-tally.ts';
-import { openTraceIndex, type TraceIndex } from './trace-index.ts';
+import { openTraceIndex, type TraceFolders, type TraceIndex } from './trace-index.ts';
 import type { TraceQuery, TraceResponse, TraceResponseSource } from './trace-query.ts';
 
 const NODE_ID_PATTERN = /^[a-z0-9-]{1,80}$/;
@@ -24,6 +26,8 @@ export interface LocalTraces {
   answer(query: TraceQuery): Promise<TraceResponse>;
   /** Removes erased addresses from the indexes, once the journals have been scrubbed. */
   scrub(scrub: RecordScrubber): Promise<void>;
+  /** Removes expired records from all journals and indexes. */
+  expire(expiry: TraceExpiry): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -32,35 +36,43 @@ export async function localTraces(
   log: Log,
   records: LocalRecords,
   isOurs: IsOurs,
-  keptDays?: number,
 ): Promise<LocalTraces> {
   const flow = openFlowTally(layout, log, isOurs);
-  const folders = { journals: layout.trace, index: join(layout.web, 'trace-index') };
-  const ownIndex = await openTraceIndex(folders, log, keptDays, isOurs);
+  const folders = { journals: layout.trace, index: layout.traceIndex };
+  const ownIndex = await openTraceIndex(folders, log, isOurs);
   const replicaIndexes = new Map<string, Promise<TraceIndex>>();
-  const indexPathOf = (owner: string): string => join(layout.web, 'trace-copies', owner);
+  const replicaFolders = (owner: string): TraceFolders => ({
+    journals: join(layout.traceCopies, owner),
+    index: join(layout.traceCopyIndexes, owner),
+  });
+  /** The replica that is being deleted, and must not be opened again. */
+  let removing: string | null = null;
+  let isClosed = false;
 
-  /** Replicas appear and disappear at run time. An index is deleted along with its journals. */
+  /** Replicas appear at run time. */
   async function syncReplicaIndexes(): Promise<[string, TraceIndex][]> {
-    const names = existsSync(layout.traceCopies) ? readdirSync(layout.traceCopies) : [];
-    const owners = names.filter((name) => NODE_ID_PATTERN.test(name));
-    for (const owner of owners) {
-      const journals = join(layout.traceCopies, owner);
-      if (!replicaIndexes.has(owner))
-        replicaIndexes.set(
-          owner,
-          openTraceIndex({ journals, index: indexPathOf(owner) }, log, keptDays, isOurs),
-        );
-    }
-    for (const [owner, index] of replicaIndexes) {
-      if (owners.includes(owner)) continue;
-      replicaIndexes.delete(owner);
-      await (await index).close();
-      rmSync(indexPathOf(owner), { recursive: true, force: true });
-    }
+    if (isClosed) throw new Error('the traces are closed');
+    for (const owner of [layout.traceCopies, layout.traceCopyIndexes].flatMap(namesIn))
+      if (NODE_ID_PATTERN.test(owner) && !replicaIndexes.has(owner) && owner !== removing)
+        replicaIndexes.set(owner, openTraceIndex(replicaFolders(owner), log, isOurs));
     return Promise.all(
       [...replicaIndexes].map(async ([owner, index]): Promise<[string, TraceIndex]> => [owner, await index]),
     );
+  }
+
+  /** Deletes the whole replica once it is empty and its gateway has been silent for the retention period. */
+  async function expireReplica(owner: string, index: TraceIndex, expiry: TraceExpiry): Promise<void> {
+    if (await index.expire(expiry)) return;
+    const replica = replicaFolders(owner);
+    const positions = namesIn(replica.journals).filter((name) => name.endsWith('.at'));
+    if (positions.some((name) => statSync(join(replica.journals, name)).mtimeMs >= expiry.beforeMs)) return;
+    rmSync(replica.journals, { recursive: true, force: true });
+    removing = owner;
+    replicaIndexes.delete(owner);
+    await index.close().finally(() => {
+      rmSync(replica.index, { recursive: true, force: true });
+      removing = null;
+    });
   }
 
   return {
@@ -80,7 +92,16 @@ export async function localTraces(
       await ownIndex.scrub(scrub);
       for (const [, index] of await syncReplicaIndexes()) await index.scrub(scrub);
     },
+    async expire(expiry) {
+      await flow.expire(expiry.nowMs);
+      const errors: unknown[] = [];
+      await ownIndex.expire(expiry).catch((error) => errors.push(error));
+      for (const [owner, index] of await syncReplicaIndexes())
+        await expireReplica(owner, index, expiry).catch((error) => errors.push(error));
+      if (errors.length > 0) throw errors[0];
+    },
     async close() {
+      isClosed = true;
       await flow.close();
       for (const index of [ownIndex, ...replicaIndexes.values()]) await (await index).close();
     },

@@ -5,8 +5,9 @@
  * them in time order.
  */
 
+import { noteDeletion } from '#node/storage/trace/history-database.ts';
 import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
-import { formatTimeKey } from './build-trace.ts';
+import { formatTimeKey, timeOfTimeKey } from './build-trace.ts';
 import {
   keyOfRejectionId,
   readRejection,
@@ -68,6 +69,10 @@ export async function searchRejections(store: Store, request: TraceSearch): Prom
 }
 
 export async function pruneRejections(store: Store, beforeMs: number, keptMax = KEPT_MAX): Promise<void> {
+  const [oldest] = await store.keys({ gt: PREFIX, lt: `${PREFIX}\uffff`, limit: 1 }).all();
+  if (oldest === undefined) return;
+  // By the time that it expires, it has been deleted for one reason or the other.
+  await noteDeletion(store, timeOfTimeKey(oldest.slice(PREFIX.length)));
   const firstKept = PREFIX + formatTimeKey(beforeMs);
   await store.clear({ gt: PREFIX, lt: firstKept });
   let count = 0;

@@ -1,7 +1,7 @@
 /**
  * A searchable index of the trace journals (see trace-search.ts).
  *
- * The index is a separate, disposable LevelDB. It is rebuilt from the journals if it is missing or has another FORMAT.
+ * Once the journals have rotated, it has the only record of a message, so an index of another FORMAT is converted.
  * New lines are ingested every FOLLOW_MS and before each query, so results are never older than the journals.
  *
  * Keys: `mail!<id>` → parts; `time!<time key>`; `term!<field>!<value>` NUL `<time key>` for each term of message-terms.ts;
@@ -9,17 +9,15 @@
  * rejection-index.ts.
  */
 
-import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
-import { ClassicLevel } from 'classic-level';
-import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
-import { RETENTION_DAYS_MAX } from '#node/platform/config/retention.ts';
-import { FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
+import { journalExpirer } from '#node/storage/trace/expire-journals.ts';
+import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
+import { noteDeletion, openHistoryDatabase } from '#node/storage/trace/history-database.ts';
 import { JOURNALS } from '#node/storage/trace/journal.ts';
-import { addressKey, forgetUnused } from './address-list.ts';
-import { formatTimeKey, spoolIdOfTimeKey, timeKeyOf } from './build-trace.ts';
+import { addressKey } from './address-list.ts';
 import type { IsOurs } from './flow-counts.ts';
 import { termsOf } from './message-terms.ts';
 import {
@@ -31,20 +29,19 @@ import {
 import { canFindRejections } from './rejections.ts';
 import { countRuleHits, type RuleHitCount } from './rule-hits.ts';
 import { traceBatches } from './trace-batches.ts';
+import { addressKeysOf, indexKeys, storedIndexKeys, type Write, writeAll } from './trace-keys.ts';
 import { withRecords } from './trace-parts.ts';
-import { directionOf, NO_VALUE, type Store } from './trace-postings.ts';
+import { directionOf, type Store } from './trace-postings.ts';
 import { type MailParts, NO_PARTS, type TraceRecord, withCopyZones } from './trace-records.ts';
+import { expireMessages, withoutErased, withoutOrphanedTerms } from './trace-removal.ts';
 import { searchTraces, type TraceMatches, type TraceSearch } from './trace-search.ts';
-import { termPrefix } from './trace-terms.ts';
 
 const FORMAT = '3'; // Version of the key layout.
-const FORMAT_WITH_FEWER_TERMS = '2';
+/** The keys that any format derives from the messages. Release 0.1.0 had `addr!`, and no key `format`. */
+const DERIVED_PREFIXES = ['addr!', 'address!', 'term!', 'time!'];
 const REINDEX_BATCH_SIZE = 256;
-const COPY_BATCH_SIZE = 1000;
 const WRITE_BUFFER_BYTES = 16 * 1024 * 1024; // Terms overlap all tables, so LevelDB's 4 MB would cause many more merges.
 const FOLLOW_MS = 5_000; // Only keeps the backlog small for the next query. A message in transit is indexed twice.
-const PRUNE_ROWS_MAX = 20_000; // Per iterator, because LevelDB retains deleted data while one is open.
-const PRUNE_EVERY_MS = 3_600_000;
 
 export interface KnownParts {
   readonly spoolId: string;
@@ -58,6 +55,8 @@ export interface TraceIndex {
   ruleHits(sinceMs: number): Promise<RuleHitCount[]>;
   /** Removes erased addresses. The journals must be scrubbed first, and calls must not overlap. */
   scrub(scrub: RecordScrubber): Promise<void>;
+  /** Removes expired records from the index and its journals. Resolves to whether any remain. Must not overlap with `scrub`. */
+  expire(expiry: TraceExpiry): Promise<boolean>;
   close(): Promise<void>;
 }
 
@@ -66,166 +65,78 @@ export interface TraceFolders {
   readonly index: string;
 }
 
-type Write = { type: 'put'; key: string; value: string } | { type: 'del'; key: string };
-
-function indexKeys(parts: MailParts, spoolId: string, terms = termsOf(parts)): string[] {
-  const timeKey = timeKeyOf(parts, spoolId);
-  return [`time!${timeKey}`, ...[...terms].map((term) => termPrefix(term) + timeKey)];
-}
-
-/** These keys are shared between messages, so they are not deleted along with one. */
-const addressKeysOf = (keys: readonly string[]): Set<string> =>
-  new Set(keys.flatMap((key) => addressKey(key.slice('term!'.length, key.indexOf('\u0000'))) ?? []));
-
 export async function openTraceIndex(
   folders: TraceFolders,
   log: Log,
-  keptDays = RETENTION_DAYS_MAX,
   isOurs: IsOurs = () => false,
 ): Promise<TraceIndex> {
-  const [copyFolder, oldFolder] = [`${folders.index}.new`, `${folders.index}.tmp`];
-  /** Also completes a switch that a crash interrupted. */
-  function settleFolders(): void {
-    if (existsSync(oldFolder) && !existsSync(folders.index)) renameSync(copyFolder, folders.index);
-    for (const folder of [oldFolder, copyFolder]) rmSync(folder, { recursive: true, force: true });
-  }
-  settleFolders();
-  let store = await openStore(folders.index);
-  const format = await store.get('format');
-  if (format !== FORMAT && format !== FORMAT_WITH_FEWER_TERMS) {
-    await store.clear();
-    await store.put('format', FORMAT);
-  }
+  const database = await openHistoryDatabase<string>(folders.index, { writeBufferSize: WRITE_BUFFER_BYTES });
+  const { closing } = database;
+  const expireJournals = journalExpirer(folders.journals);
+  const oneWriter = concurrencyLimit(1);
   let running: Promise<void> | null = null;
-  const closing = new AbortController();
-
-  const users = new Set<Promise<unknown>>();
-  let switching: Promise<void> | null = null;
-
-  /** The store is not replaced while `work` runs. */
-  async function using<T>(work: () => Promise<T>): Promise<T> {
-    while (switching) await switching;
-    const result = work();
-    users.add(result);
-    return result.finally(() => users.delete(result));
-  }
-
-  async function switchToCopy(): Promise<void> {
-    await Promise.allSettled(users);
-    await store.close();
-    try {
-      renameSync(folders.index, oldFolder);
-      settleFolders();
-    } finally {
-      store = await openStore(folders.index);
-    }
-  }
 
   /** Only one run at a time. A caller waits for a run that started after its call. */
-  async function catchUp(): Promise<void> {
+  async function catchUp(store: Store): Promise<void> {
     if (running) await running.catch(() => {});
-    running ??= ingest(store, folders.journals, isOurs, closing.signal).finally(() => {
+    running ??= oneWriter(() => ingest(store, folders.journals, isOurs, closing)).finally(() => {
       running = null;
     });
     await running;
   }
   const follow = setInterval(() => {
-    using(catchUp).catch((error: Error) => {
-      if (!closing.signal.aborted) log.error({ error: error.message }, 'trace journals cannot be read');
+    database.use(catchUp).catch((error: Error) => {
+      if (!closing.aborted) log.error({ error: error.message }, 'trace journals cannot be read');
     });
   }, FOLLOW_MS);
-  const pruning = setInterval(() => {
-    const beforeMs = Date.now() - keptDays * DAY_MS;
-    using(() => Promise.all([prune(store, beforeMs), pruneRejections(store, beforeMs)])).catch(
-      (error: Error) => log.error({ error: error.message }, 'trace index cannot be pruned'),
-    );
-  }, PRUNE_EVERY_MS);
   follow.unref();
-  pruning.unref();
 
-  const query = <T>(read: () => Promise<T>): Promise<T> => using(() => catchUp().then(read));
+  const query = <T>(read: (store: Store) => Promise<T>): Promise<T> =>
+    database.use((store) => catchUp(store).then(() => read(store)));
+
+  async function deleteExpired(store: Store, expiry: TraceExpiry): Promise<void> {
+    for (let next: string | null = ''; next !== null; ) {
+      closing.throwIfAborted();
+      const after: string = next;
+      next = await oneWriter(() => expireMessages(store, expiry, after));
+    }
+    await pruneRejections(store, expiry.beforeMs);
+  }
 
   return {
-    find: (request) => query(() => search(store, request)),
+    find: (request) => query((store) => search(store, request)),
     async parts(spoolIds) {
-      const stored = await query(() => store.getMany(spoolIds.map((id) => `mail!${id}`)));
+      const stored = await query((store) => store.getMany(spoolIds.map((id) => `mail!${id}`)));
       return spoolIds.flatMap((spoolId, i) =>
         stored[i] === undefined ? [] : [{ spoolId, parts: JSON.parse(stored[i]) as MailParts }],
       );
     },
-    ruleHits: (sinceMs) => query(() => countRuleHits(store, sinceMs)),
-    // LevelDB keeps deleted keys in its tables and its manifest, so only a new database is free of them.
+    ruleHits: (sinceMs) => query((store) => countRuleHits(store, sinceMs)),
     async scrub(scrub) {
-      settleFolders();
-      await using(() => copyScrubbed(store, copyFolder, scrub, closing.signal));
-      closing.signal.throwIfAborted();
-      const switched = switchToCopy();
-      switching = switched
-        .catch(() => {})
-        .then(() => {
-          switching = null;
-        });
-      await switched;
+      await database.use(catchUp); // The keys of another format would not be scrubbed.
+      await database.rewrite(() => withoutErased(scrub));
     },
-    async close() {
+    async expire(expiry) {
+      await query((store) => deleteExpired(store, expiry));
+      const hasLines = await expireJournals(expiry, closing);
+      if (await database.needsRewrite(expiry))
+        await database.rewrite((store) => withoutOrphanedTerms(store, expiry.beforeMs));
+      return hasLines || database.use(hasRecords);
+    },
+    close() {
       clearInterval(follow);
-      clearInterval(pruning);
-      closing.abort();
-      await switching;
-      await running?.catch(() => {});
-      await store.close();
+      return database.close();
     },
   };
 }
 
-async function openStore(folder: string): Promise<Store> {
-  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-  const store: Store = new ClassicLevel(folder, { writeBufferSize: WRITE_BUFFER_BYTES });
-  await store.open();
-  return store;
-}
+const prefixRange = (prefix: string): { gt: string; lt: string } => ({ gt: prefix, lt: `${prefix}\uffff` });
 
-/** Copies one moment of the store, including its checkpoints, so the copy catches up from the journals. */
-async function copyScrubbed(
-  from: Store,
-  folder: string,
-  scrub: RecordScrubber,
-  closing: AbortSignal,
-): Promise<void> {
-  const copy = await openStore(folder);
-  const entries = from.iterator({ highWaterMarkBytes: 256 * 1024 });
-  // Messages sort before their terms.
-  const obsolete = new Set<string>();
-  const keysOf = (parts: string, key: string): string[] =>
-    indexKeys(JSON.parse(parts), key.slice('mail!'.length));
-  try {
-    for (
-      let rows = await entries.nextv(COPY_BATCH_SIZE);
-      rows.length > 0;
-      rows = await entries.nextv(COPY_BATCH_SIZE)
-    ) {
-      closing.throwIfAborted();
-      const values = new Map<string, string>();
-      for (const [key, value] of rows) {
-        if (key.startsWith('address!') || obsolete.has(key)) continue;
-        const scrubbed = /^(?:mail|rejected)!/.test(key) ? scrub(value) : null;
-        values.set(key, scrubbed ?? value);
-        if (scrubbed === null || !key.startsWith('mail!')) continue;
-        for (const old of keysOf(value, key)) obsolete.add(old);
-        for (const fresh of keysOf(scrubbed, key)) values.set(fresh, '');
-      }
-      for (const key of addressKeysOf([...values.keys()].filter((item) => item.startsWith('term!'))))
-        values.set(key, '');
-      await writeAll(
-        copy,
-        [...values].map(([key, value]): Write => ({ type: 'put', key, value })),
-      );
-    }
-    await copy.put('format', (await copy.get('format')) ?? FORMAT, { sync: true });
-  } finally {
-    await entries.close();
-    await copy.close();
-  }
+async function hasRecords(store: Store): Promise<boolean> {
+  const firstKeys = ['mail!', 'rejected!'].map((prefix) =>
+    store.keys({ ...prefixRange(prefix), limit: 1 }).all(),
+  );
+  return (await Promise.all(firstKeys)).flat().length > 0;
 }
 
 /** The page is complete up to the nearer of the two cursors; the caller drops what lies beyond it. */
@@ -246,7 +157,7 @@ async function search(store: Store, request: TraceSearch): Promise<TraceMatches 
  */
 async function reindex(store: Store, closing: AbortSignal): Promise<void> {
   const reindexed = await store.get('reindexed');
-  if (reindexed === undefined) await store.clear({ gt: 'term!state!', lt: 'term!state!\uffff' });
+  if (reindexed === undefined) for (const prefix of DERIVED_PREFIXES) await store.clear(prefixRange(prefix));
   for (let after = reindexed ?? 'mail!'; ; ) {
     closing.throwIfAborted();
     const entries = await store.iterator({ gt: after, lt: 'mail!\uffff', limit: REINDEX_BATCH_SIZE }).all();
@@ -256,10 +167,13 @@ async function reindex(store: Store, closing: AbortSignal): Promise<void> {
         { type: 'put', key: 'format', value: FORMAT },
         { type: 'del', key: 'reindexed' },
       ]);
-    const keys = entries.flatMap(([key, parts]) => indexKeys(JSON.parse(parts), key.slice('mail!'.length)));
+    const notices = entries.filter(([key]) => isSharedNoticeId(key.slice('mail!'.length)));
+    if (notices.length > 0) await noteDeletion(store, 0); // Earlier releases indexed them.
+    const keys = entries.flatMap((entry) => (notices.includes(entry) ? [] : storedIndexKeys(...entry)));
     after = last[0];
     await writeAll(store, [
       ...[...keys, ...addressKeysOf(keys)].map((key): Write => ({ type: 'put', key, value: '' })),
+      ...notices.map(([key]): Write => ({ type: 'del', key })),
       { type: 'put', key: 'reindexed', value: after },
     ]);
   }
@@ -278,16 +192,6 @@ async function ingest(store: Store, folder: string, isOurs: IsOurs, closing: Abo
       writes.push({ type: 'put', key: `tail!${journal}`, value: JSON.stringify(checkpoint) });
     await writeAll(store, writes);
   }
-}
-
-/** Writes atomically. A chained batch avoids the two copies that the array form makes of each entry. */
-async function writeAll(store: Store, writes: readonly Write[]): Promise<void> {
-  const batch = store.batch();
-  for (const write of writes) {
-    if (write.type === 'put') batch.put(write.key, write.value || NO_VALUE);
-    else batch.del(write.key);
-  }
-  await batch.write();
 }
 
 async function writesOf(store: Store, records: readonly TraceRecord[]): Promise<Write[]> {
@@ -312,20 +216,4 @@ async function writesOf(store: Store, records: readonly TraceRecord[]): Promise<
   for (const key of [...allTerms].flatMap((term) => addressKey(term) ?? []))
     writes.push({ type: 'put', key, value: '' });
   return writes;
-}
-
-async function prune(store: Store, beforeMs: number): Promise<void> {
-  const end = `time!${formatTimeKey(beforeMs)}`;
-  let rows = 0;
-  const addresses = new Set<string>();
-  for await (const key of store.keys({ gt: 'time!', lt: end, limit: PRUNE_ROWS_MAX })) {
-    rows += 1;
-    const id = spoolIdOfTimeKey(key.slice('time!'.length));
-    const stored = await store.get(`mail!${id}`);
-    const keys = stored === undefined ? [key] : [key, ...indexKeys(JSON.parse(stored) as MailParts, id)];
-    await store.batch([...keys, `mail!${id}`].map((k) => ({ type: 'del' as const, key: k })));
-    for (const address of addressKeysOf(keys)) addresses.add(address);
-  }
-  await forgetUnused(store, addresses);
-  if (rows === PRUNE_ROWS_MAX) await prune(store, beforeMs);
 }

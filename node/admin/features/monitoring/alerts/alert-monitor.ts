@@ -18,6 +18,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
+import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { type AlertMessage, alertMessage, testMessage } from './alert-messages.ts';
 import { channelProblem, createAlertSenders, type SenderDeps } from './alert-senders.ts';
 import {
@@ -25,6 +26,7 @@ import {
   type AlertRecord,
   createAlertState,
   dueNotices,
+  expireHistory,
   forgetRemovedChannels,
   keyOf,
   markNotified,
@@ -110,6 +112,11 @@ export function createAlertMonitor(deps: MonitorDeps) {
         return alarm === null ? record : { ...record, alarm: JSON.parse(alarm) as AlertRecord['alarm'] };
       });
       file.write(state.records, true);
+    },
+    expire({ nowMs: atMs, beforeMs }: TraceExpiry): void {
+      const count = state.records.length;
+      expireHistory(state, atMs, beforeMs);
+      if (state.records.length < count) file.write(state.records, true);
     },
     /** Oldest first. */
     history: (): readonly AlertRecord[] => state.records,

@@ -119,13 +119,16 @@ export function observe(
     state.records.push(record);
     changed.push(record);
   }
-  // Alert texts contain addresses, so they expire like message traces.
-  const ended = state.records.filter(
-    ({ endedAtMs }) => endedAtMs !== null && endedAtMs > nowMs - HISTORY_KEPT_MS,
-  );
+  const ended = state.records.filter(({ endedAtMs }) => endedAtMs !== null);
   const retained = new Set(ended.slice(-RESOLVED_RECORDS_MAX));
   state.records = state.records.filter((record) => record.endedAtMs === null || retained.has(record));
   return changed;
+}
+
+/** Alert texts contain addresses, so resolved alerts also expire with the message traces, at `beforeMs`. */
+export function expireHistory(state: AlertState, nowMs: number, beforeMs: number): void {
+  const oldestMs = Math.max(beforeMs, nowMs - HISTORY_KEPT_MS);
+  state.records = state.records.filter(({ endedAtMs }) => endedAtMs === null || endedAtMs > oldestMs);
 }
 
 /** The channel's outstanding notifications. The gateway that reported an alert, or tried to, also reports its resolution. */

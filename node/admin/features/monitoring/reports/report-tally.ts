@@ -8,18 +8,18 @@
  * - `message!<time>!<spool id>`: what has been counted for a message, so that later records correct it
  * - `progress`: the journal offsets. They are written in one batch with the counts, so a crash counts nothing twice.
  */
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
-import { ClassicLevel } from 'classic-level';
+
+import type { ClassicLevel } from 'classic-level';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { COUNTED_JOURNALS, type IsOurs } from '#node/admin/features/mail/messages/flow-counts.ts';
 import { readTraceLine, type TraceRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { isSharedNoticeId, spooledAtMs } from '#node/storage/spool/spool-id.ts';
+import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
+import { noteDeletion, openHistoryDatabase } from '#node/storage/trace/history-database.ts';
 import { isRotatedAway, newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 import {
   awaitsDelivery,
@@ -34,8 +34,9 @@ import { isEncrypted, type ReportDirection } from './report-methods.ts';
 const FOLLOW_MS = 5_000;
 const HOURS_KEPT = 32 * 24; // Covers the longest chart in any time zone.
 const MESSAGE_DAYS_MAX = 14; // Longer than a message usually stays in the queue.
-const QUEUED_DAYS_MAX = 366; // For a copy that is on hold.
 const READ_ROWS = 1000;
+
+type Store = ClassicLevel<string, unknown>;
 
 export type Counts = Record<string, number>;
 
@@ -59,7 +60,6 @@ interface TallyOptions {
   readonly isOurs: IsOurs;
   /** After a change, messages that have been counted stay in their month. */
   readonly timeZone: string;
-  readonly keptDays?: number;
 }
 
 const sortable = (value: number): string => String(Math.max(0, Math.floor(value))).padStart(15, '0');
@@ -68,19 +68,23 @@ const messageKey = (spoolId: string): string => `message!${sortable(spooledAtMs(
 export type ReportTally = Awaited<ReturnType<typeof openReportTally>>;
 
 export async function openReportTally(layout: Layout, log: Log, options: TallyOptions) {
-  const { isOurs, timeZone, keptDays = MESSAGE_DAYS_MAX } = options;
-  const folder = join(layout.web, 'report-counts');
-  mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
-  const store = new ClassicLevel<string, unknown>(folder, { valueEncoding: 'json' });
-  await store.open();
-  const readProgress = async () => (await store.get('progress')) as Progress;
-  if (!(await readProgress()))
-    await store.put('progress', { tails: {}, sinceMs: Date.now(), newestMs: 0, prunedUntilMs: 0, gaps: [] });
+  const { isOurs, timeZone } = options;
+  const database = await openHistoryDatabase<unknown>(layout.reportCounts, { valueEncoding: 'json' });
+  const readProgress = async (store: Store) => (await store.get('progress')) as Progress;
+  await database.use(async (store) => {
+    if (!(await readProgress(store)))
+      await store.put('progress', {
+        tails: {},
+        sinceMs: Date.now(),
+        newestMs: 0,
+        prunedUntilMs: 0,
+        gaps: [],
+      });
+  });
   const oneAtATime = concurrencyLimit(1);
   let isClosing = false;
-  let prunedAtMs = performance.now();
 
-  async function count(records: readonly TraceRecord[], progress: Progress): Promise<void> {
+  async function count(store: Store, records: readonly TraceRecord[], progress: Progress): Promise<void> {
     const messages = [...Map.groupBy(records, ({ spoolId }) => messageKey(spoolId))];
     const stored = (await store.getMany(messages.map(([key]) => key))) as (CountedMessage | undefined)[];
     const changes = countChanges();
@@ -99,8 +103,9 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
   }
 
   /** Reads the journals in step and in small pieces, which leaves the event loop free for requests. */
-  async function ingest(): Promise<void> {
-    const progress = await readProgress();
+  async function ingest(store: Store): Promise<void> {
+    const progress = await readProgress(store);
+    if (progress.prunedUntilMs > Date.now()) progress.prunedUntilMs = 0; // The clock was ahead.
     const lostAfterMs = progress.newestMs;
     let hasLostLines = isRotatedAway(layout.trace, 'protect', progress.tails.protect);
     const tails = COUNTED_JOURNALS.map((journal) => ({
@@ -126,34 +131,43 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
           progress.newestMs = Math.max(progress.newestMs, record.atMs);
         }
         const recent = records.filter(({ record }) => record.atMs >= progress.prunedUntilMs);
-        await count(recent, progress);
+        await count(store, recent, progress);
       }
     } finally {
       for (const { pieces } of tails) pieces.return(undefined); // Closes its files.
     }
   }
 
-  async function prune(): Promise<void> {
-    prunedAtMs = performance.now();
-    const prunedUntilMs = Date.now() - Math.min(keptDays, MESSAGE_DAYS_MAX) * DAY_MS;
-    await store.put('progress', { ...(await readProgress()), prunedUntilMs });
-    const queuedSinceMs = Date.now() - QUEUED_DAYS_MAX * DAY_MS;
+  async function prune(store: Store, { nowMs, beforeMs, waiting }: TraceExpiry): Promise<void> {
+    const prunedUntilMs = Math.max(beforeMs, nowMs - MESSAGE_DAYS_MAX * DAY_MS);
     for (let gt = 'message!'; !isClosing; ) {
       const rows = await store
         .iterator({ gt, lt: `message!${sortable(prunedUntilMs)}`, limit: READ_ROWS })
         .all();
       if (rows.length === 0) break;
-      const settled = rows.filter(
-        ([, message]) => !awaitsDelivery({ ...UNCOUNTED, ...(message as CountedMessage) }, queuedSinceMs),
-      );
+      const settled = rows.filter(([key, message]) => {
+        const isWaiting = waiting.has(key.slice(key.lastIndexOf('!') + 1));
+        return !isWaiting && !awaitsDelivery({ ...UNCOUNTED, ...(message as CountedMessage) }, beforeMs);
+      });
+      if (settled[0]) {
+        await store.put('progress', { ...(await readProgress(store)), prunedUntilMs });
+        await noteDeletion(store, Number(settled[0][0].split('!')[1]));
+      }
       await store.batch(settled.map(([key]) => ({ type: 'del', key })));
       gt = rows.at(-1)![0];
     }
-    await store.clear({ gt: 'hour!', lt: `hour!${sortable(Date.now() / HOUR_MS - HOURS_KEPT)}` });
+    await store.clear({ gt: 'hour!', lt: `hour!${sortable(nowMs / HOUR_MS - HOURS_KEPT)}` });
   }
 
-  async function scan(gte: string, lt: string, visit: (key: string, counts: Counts) => void): Promise<void> {
-    await oneAtATime(ingest);
+  const catchUp = (store: Store): Promise<void> => oneAtATime(() => ingest(store));
+
+  async function scan(
+    store: Store,
+    gte: string,
+    lt: string,
+    visit: (key: string, counts: Counts) => void,
+  ): Promise<void> {
+    await catchUp(store);
     const iterator = store.iterator({ gte, lt });
     try {
       for (
@@ -167,11 +181,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     }
   }
 
-  const follow = (): Promise<void> =>
-    oneAtATime(async () => {
-      await ingest();
-      if (!isClosing && performance.now() - prunedAtMs > HOUR_MS) await prune();
-    });
+  const follow = (): Promise<void> => database.use(catchUp);
   const stop = poll(FOLLOW_MS, follow, ({ message }) =>
     log.error({ error: message }, 'cannot count messages for the reports'),
   );
@@ -179,8 +189,10 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
   return {
     month(month: string, visit: (row: [ReportDirection, string, string], counts: Counts) => void) {
       const prefix = `month!${month}!`;
-      return scan(prefix, `month!${month}~`, (key, counts) =>
-        visit(JSON.parse(key.slice(prefix.length)), counts),
+      return database.use((store) =>
+        scan(store, prefix, `month!${month}~`, (key, counts) =>
+          visit(JSON.parse(key.slice(prefix.length)), counts),
+        ),
       );
     },
     /** `untilHour` is exclusive. */
@@ -189,20 +201,27 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
       untilHour: number,
       visit: (hour: number, kind: ReportDirection | 'unencrypted', counts: Counts) => void,
     ) {
-      return scan(`hour!${sortable(firstHour)}`, `hour!${sortable(untilHour)}`, (key, counts) => {
-        const [, hour, kind] = key.split('!');
-        visit(Number(hour), kind as ReportDirection | 'unencrypted', counts);
-      });
+      return database.use((store) =>
+        scan(store, `hour!${sortable(firstHour)}`, `hour!${sortable(untilHour)}`, (key, counts) => {
+          const [, hour, kind] = key.split('!');
+          visit(Number(hour), kind as ReportDirection | 'unencrypted', counts);
+        }),
+      );
     },
     /** The periods for which there are no counts. */
     async gaps(): Promise<Period[]> {
-      const { sinceMs, gaps } = await readProgress();
+      const { sinceMs, gaps } = await database.use(readProgress);
       return [{ fromMs: 0, untilMs: sinceMs }, ...gaps];
+    },
+    /** Counts the new lines, then removes what is known about single messages. The monthly counts stay. */
+    async expire(expiry: TraceExpiry): Promise<void> {
+      await database.use((store) => oneAtATime(() => ingest(store).then(() => prune(store, expiry))));
+      if (await database.needsRewrite(expiry)) await database.rewrite(() => async (rows) => rows);
     },
     async close(): Promise<void> {
       isClosing = true;
       await stop();
-      await oneAtATime(() => store.close());
+      await database.close();
     },
   };
 }

@@ -93,14 +93,17 @@ export function openJournal(
 export function interruptedImports(folder: string, nowMs: number): InterruptedImport[] {
   return namesIn(folder).flatMap((name) => {
     const journal = readJournal(join(folder, name));
-    if (!journal || journal.head.startedAtMs < nowMs - RETENTION_MS) {
-      rmSync(join(folder, name), { force: true });
-      return [];
-    }
+    if (!journal || journal.head.startedAtMs < nowMs - RETENTION_MS) return [];
     const { fileName, startedAtMs } = journal.head;
     const files = new Set(journal.files.map(({ at }) => at)).size;
     return [{ file: name.slice(0, -'.jsonl'.length), fileName, startedAtMs, files }];
   });
+}
+
+/** Deletes the reports of abandoned imports. */
+export function expireImports(folder: string, nowMs: number): void {
+  for (const path of namesIn(folder).map((name) => join(folder, name)))
+    if ((readJournal(path)?.head.startedAtMs ?? 0) < nowMs - RETENTION_MS) rmSync(path, { force: true });
 }
 
 /** Deletes the reports that name an erased address. Their imports start from the beginning if they are repeated. */

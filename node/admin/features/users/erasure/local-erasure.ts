@@ -14,7 +14,6 @@ import type { RecordReader } from '#node/admin/features/policy/records/record-re
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readSaved } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import { recordFilesIn } from '#node/storage/decisions/record-file.ts';
 import { scrubQueueJournal } from '#node/storage/queue/scrub-journal.ts';
 import { scrubJournals } from '#node/storage/trace/scrub-journals.ts';
@@ -32,6 +31,8 @@ interface LocalErasureDeps extends Pick<ServiceDeps, 'layout' | 'models'> {
   readonly traces: Pick<LocalTraces, 'scrub'>;
   readonly reader: Pick<RecordReader, 'run'>;
   readonly alertMonitor: Pick<AlertMonitor, 'scrub'>;
+  /** Shared with retention, which edits the same files. */
+  readonly oneAtATime: (work: () => Promise<void>) => Promise<void>;
 }
 
 /** Applies the completed erasures, and the one in progress that has this pseudonym. */
@@ -43,12 +44,12 @@ export function localErasure({
   traces,
   reader,
   alertMonitor,
+  oneAtATime,
 }: LocalErasureDeps): EraseLocally {
-  const path = join(layout.web, 'erased.json');
+  const path = layout.erasureProgress;
   let progress = readSaved(path, progressSchema) ?? { done: [], offsets: {} };
   let savedAtMs = performance.now();
   let isIndexStale = false;
-  const oneAtATime = concurrencyLimit(1);
 
   async function run(pseudonym?: string): Promise<void> {
     const all = models.erasures

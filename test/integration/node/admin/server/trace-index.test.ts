@@ -21,7 +21,6 @@ import {
   termOf,
 } from '#node/admin/features/mail/messages/trace-terms.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
-import { until } from '../../../../support/gateway/until.ts';
 import {
   HELD_ID,
   journals,
@@ -211,24 +210,34 @@ describe('the trace index', () => {
     assert.deepEqual((await found({})).slice(0, 5), ['new-5', 'new-4', 'new-3', 'new-2', 'new-1']);
   });
 
-  it('prunes all expired entries within an hour, however many there are', async (t) => {
-    await index.close();
-    t.mock.timers.enable({ apis: ['setInterval'] });
-    index = await open();
+  it('deletes all expired entries at once, however many there are', async () => {
     const line = (spoolId: string, atMs: number): string =>
       `${JSON.stringify({ ...journals.receive[0], spoolId, atMs })}\n`;
-    const old = Array.from({ length: 20_001 }, (_, n) => line(`old-${n}`, 1000 + n));
+    const old = Array.from({ length: 1001 }, (_, n) => line(`old-${n}`, 1000 + n));
     appendFileSync(join(layout.trace, 'receive.jsonl'), old.join('') + line('new', Date.now()));
-    assert.equal((await found({ search: 'old-20000' })).length, 1);
-    t.mock.timers.tick(3_600_000);
-    await until(
-      async () => (await storyOf('old-20000')) === null,
-      120_000,
-      () => 'the last old mail is still there',
-    );
+    assert.equal((await found({ search: 'old-1000' })).length, 1);
+    await index.expire({ nowMs: Date.now(), beforeMs: 100_000, waiting: new Set(), freeBytesMin: 0 });
     assert.deepEqual(await found({ untilMs: 100_000 }), []);
     assert.deepEqual(await found({ search: 'new' }), ['new']);
   });
+
+  for (const format of [null, '99'])
+    it(`converts an index of ${format ? 'a later' : 'the first'} release, whose journals are gone`, async () => {
+      await found({});
+      await index.close();
+      await rm(layout.trace, { recursive: true });
+      const store = new ClassicLevel(layout.traceIndex);
+      await store.clear({ gt: 'term!', lt: 'term!\uffff' });
+      await (format ? store.put('format', format) : store.del('format'));
+      await store.put(`addr!lea@liberty.example!0!${MAIL_ID}`, '');
+      await store.close();
+      index = await open();
+      assert.deepEqual(await found({ search: 'lea@' }), [MAIL_ID]);
+      await index.close();
+      await store.open();
+      assert.deepEqual(await store.keys({ gt: 'addr!', lt: 'addr!\uffff' }).all(), []);
+      await store.close();
+    });
 
   it('resumes after a restart, and is rebuilt if it is lost', async () => {
     await found({});

@@ -5,14 +5,11 @@
 import assert from 'node:assert/strict';
 import {
   appendFileSync,
-  existsSync,
   mkdirSync,
   mkdtempSync,
-  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
-  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -142,21 +139,14 @@ describe('the replica of a trace journal', () => {
     assert.equal((await put('b', ['b', 'send'])).status, 409, 'the same piece is not taken twice');
   });
 
-  it('is removed when its gateway has been silent for longer than traces are kept', () => {
-    const old = join(root, 'b', 'gone');
-    const young = join(root, 'b', 'here');
-    for (const [folder, days] of [
-      [old, 401],
-      [young, 0],
-    ] as const) {
-      const file = join(folder, 'send.jsonl');
-      mkdirSync(folder, { recursive: true });
-      writeFileSync(file, '1\n');
-      const at = new Date(Date.now() - days * 86_400_000);
-      utimesSync(file, at, at);
-    }
-    holder('b');
-    assert.ok(!existsSync(old));
-    assert.deepEqual(readdirSync(young), ['send.jsonl']);
+  it('starts afresh when its gateway writes again after the copy has expired', async () => {
+    write('1\n');
+    await pushing.push();
+    writeFileSync(join(journals, 'send.jsonl'), ' \n');
+    rmSync(join(root, 'b', 'a'), { recursive: true });
+    write('2\n');
+    await pushing.push();
+    await pushing.push();
+    assert.equal(copied(), '2\n');
   });
 });

@@ -28,7 +28,10 @@ it('unites the marks of a key, and keeps them for a restart, a dry run and a bac
   const expected = [...keys.map((_, n) => (n === 7 ? 6 : 4)), 0];
   assert.deepEqual(await openMarkStore(folder, Date.now).find(wanted), expected);
   assert.deepEqual(await searchFiles(folder, wanted), expected);
-  assert.deepEqual([...dataFiles(layout)], [join(folder, readdirSync(folder)[0]!)]);
+  assert.deepEqual(
+    [...dataFiles(layout)].filter((path) => path.startsWith(folder)),
+    [join(folder, readdirSync(folder)[0]!)],
+  );
 });
 
 it('reads a line that another gateway sends in two pieces', async (t) => {

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, beforeEach, describe, it } from 'node:test';
 import { linesOfRecords, recordFilesIn } from '#node/storage/decisions/record-file.ts';
-import { type RecordWriter, recordWriter } from '#node/storage/decisions/record-writer.ts';
+import { expireRecords, type RecordWriter, recordWriter } from '#node/storage/decisions/record-writer.ts';
 import {
   boxPrivateKey,
   newBoxKey,
@@ -36,7 +36,6 @@ const writer = (
   recordWriter({
     folder,
     publicKey: join(root, 'decisions.pub'),
-    keptMs: 2 * DAY_MS,
     nowMs: () => nowMs,
     onError: (error) => errors.push(error.message),
     ...options,
@@ -81,15 +80,14 @@ describe('decision records', () => {
     await assert.rejects(all());
   });
 
-  it('are deleted at the configured age', async () => {
+  it('are deleted once the last record that their file could contain has expired', async () => {
     await written('old');
     nowMs += DAY_MS;
     await written('young');
-    nowMs += DAY_MS - 1;
-    await written();
+    const spanEndMs = nowMs - DAY_MS + 6 * HOUR_MS;
+    expireRecords(folder, spanEndMs);
     assert.deepEqual(await all(), ['old', 'young']);
-    nowMs += 2;
-    await written();
+    expireRecords(folder, spanEndMs + 1);
     assert.deepEqual(await all(), ['young']);
   });
 

@@ -1,0 +1,36 @@
+/** The keys under which the trace index finds a message, and how they are written. */
+import { addressKey } from './address-list.ts';
+import { timeKeyOf } from './build-trace.ts';
+import { termsOf } from './message-terms.ts';
+import { NO_VALUE, type Store } from './trace-postings.ts';
+import type { MailParts } from './trace-records.ts';
+import { termPrefix } from './trace-terms.ts';
+
+export type Write = { type: 'put'; key: string; value: string } | { type: 'del'; key: string };
+
+export function indexKeys(parts: MailParts, spoolId: string, terms = termsOf(parts)): string[] {
+  const timeKey = timeKeyOf(parts, spoolId);
+  return [`time!${timeKey}`, ...[...terms].map((term) => termPrefix(term) + timeKey)];
+}
+
+/** The same for a row `mail!<id>`. */
+export const storedIndexKeys = (key: string, parts: string): string[] =>
+  indexKeys(JSON.parse(parts), key.slice('mail!'.length));
+
+/** These keys are shared between messages, so they are not deleted along with one. */
+export const addressKeysOf = (keys: readonly string[]): Set<string> =>
+  new Set(
+    keys
+      .filter((key) => key.startsWith('term!'))
+      .flatMap((key) => addressKey(key.slice('term!'.length, key.indexOf('\u0000'))) ?? []),
+  );
+
+/** Writes atomically. A chained batch avoids the two copies that the array form makes of each entry. */
+export async function writeAll(store: Store, writes: readonly Write[]): Promise<void> {
+  const batch = store.batch();
+  for (const write of writes) {
+    if (write.type === 'put') batch.put(write.key, write.value || NO_VALUE);
+    else batch.del(write.key);
+  }
+  await batch.write();
+}

@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, it } from 'node:test';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { type RetentionClock, retentionClock } from '#node/platform/clock/retention-clock.ts';
+
+describe('the retention clock', () => {
+  let folder: string;
+  let elapsedDays: number;
+  let clock: RetentionClock;
+  const day = (days: number): number => 1_900_000_000_000 + days * DAY_MS;
+  const restarted = (): RetentionClock =>
+    retentionClock(join(folder, 'clock.json'), () => elapsedDays * DAY_MS);
+  beforeEach(() => {
+    folder = mkdtempSync(join(tmpdir(), 'sealgate-clock-'));
+    elapsedDays = 0;
+    clock = restarted();
+    assert.ok(clock.accepts(day(0)));
+  });
+  afterEach(() => rmSync(folder, { recursive: true }));
+
+  it('accepts time that has passed, and ordinary downtime', () => {
+    elapsedDays = 500;
+    assert.ok(clock.accepts(day(500)));
+    assert.ok(restarted().accepts(day(560)));
+  });
+
+  it('pauses after a jump, also across a restart, until the clock is set back', () => {
+    assert.ok(!clock.accepts(day(30)));
+    assert.ok(!restarted().accepts(day(31)));
+    assert.ok(restarted().accepts(day(1)));
+  });
+
+  it('accepts a start in another year only after three days', () => {
+    assert.ok(!restarted().accepts(day(365)));
+    assert.ok(!restarted().accepts(day(367)));
+    assert.ok(restarted().accepts(day(368)));
+  });
+
+  it('does not take a second jump for the end of the pause', () => {
+    assert.ok(!clock.accepts(day(30)));
+    assert.ok(!clock.accepts(day(3650)));
+    assert.equal(clock.pausedUntilMs(), day(3653));
+  });
+});
