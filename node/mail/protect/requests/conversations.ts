@@ -1,6 +1,9 @@
 /** Looks up whether a message belongs to a protected conversation. */
+
+import { join } from 'node:path';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { MARK, type Marks } from '#domain/policy/conversation-marks.ts';
+import { retentionClock } from '#node/platform/clock/retention-clock.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { MarkStore } from '#node/storage/conversations/mark-store.ts';
@@ -33,13 +36,18 @@ function marksByForm({ models, settings }: ConversationPorts, key: string): Mark
 
 const parentDomain = (hostname: string): string => hostname.replace(/^[^.]+\.(?=.+\.)/, '');
 
-export const pruneConversationsJob = ({
+export function pruneConversationsJob({
+  layout,
   conversations,
   nowMs,
   clock,
-}: Pick<ProtectContext, 'nowMs' | 'clock'> & { readonly conversations: MarkStore }): Job => ({
-  name: 'prune protected conversations',
-  intervalMs: HOUR_MS,
-  runAtStart: true,
-  run: () => conversations.prune(nowMs() - (clock?.doubt()?.earlierMs ?? 0)),
-});
+}: Pick<ProtectContext, 'layout' | 'nowMs' | 'clock'> & { readonly conversations: MarkStore }): Job {
+  const retention = retentionClock(join(layout.conversations, 'retention-clock.json'));
+  return {
+    name: 'prune protected conversations',
+    intervalMs: HOUR_MS,
+    runAtStart: true,
+    run: () =>
+      conversations.prune(retention.accepts(nowMs()) ? nowMs() - (clock?.doubt()?.earlierMs ?? 0) : 0),
+  };
+}

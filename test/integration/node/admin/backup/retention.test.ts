@@ -1,4 +1,5 @@
 /** Retention on disk, in both directions: what has expired is in no file, and everything else survives a restore. */
+
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import {
@@ -27,9 +28,11 @@ import { createAlertMonitor } from '#node/admin/features/monitoring/alerts/alert
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
 import { createRetention } from '#node/admin/features/system/retention/retention.ts';
 import { createAlert } from '#node/admin/server/api/alert-source.ts';
+import { pruneConversationsJob } from '#node/mail/protect/requests/conversations.ts';
 import type { ClockDoubt } from '#node/platform/clock/clock-watch.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
+import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
 import { newRecordFileName } from '#node/storage/decisions/record-file.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 import { tlsResultsFile } from '#node/storage/queue/tls-results.ts';
@@ -268,6 +271,20 @@ describe('a restored gateway', () => {
     assert.ok(existsSync(tlsResultsFile(restored, '2030-01-01')));
     await gateway.expire(30, { nowMs: daysAgo(-11) });
     assert.deepEqual(filesWith(MARKER, restored.root), []);
+  });
+
+  it('knows the protected conversations, even if its clock is years ahead', async () => {
+    async function start(folders: Layout, nowMs: () => number) {
+      const conversations = openMarkStore(folders.conversations, nowMs);
+      cleanups.push(conversations.close);
+      await pruneConversationsJob({ layout: folders, conversations, nowMs }).run(
+        new AbortController().signal,
+      );
+      return conversations;
+    }
+    await (await start(layout, () => NOW)).add(['thread'], 1);
+    const restored = await start(await backUpAndRestore(), () => daysAgo(-3650));
+    assert.deepEqual(await restored.find(['thread']), [1]);
   });
 
   it('counts each message once, although a journal rotated during the backup', async () => {
