@@ -184,6 +184,7 @@ describe('the approvals page', () => {
     assert.match(await page.getByRole('dialog').locator('dl').innerText(), expected);
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('approving rules');
+    await stage.shot('approving rules');
     await stage.readableInDark('approving rules');
   });
 

@@ -287,7 +287,7 @@ function SubjectValue({ name, value }: { name: string; value: string }) {
   const page = PAGES[name];
   if (page) {
     return (
-      <TextLink size="sm" to={page}>
+      <TextLink size="sm" underline="always" to={page}>
         {value}
       </TextLink>
     );
@@ -295,7 +295,7 @@ function SubjectValue({ name, value }: { name: string; value: string }) {
   const [, technology, fingerprint] = /^(smime|openpgp)\/([0-9a-f]+)$/.exec(value) ?? [];
   if (!technology || !fingerprint) return value;
   return (
-    <TextLink size="sm" {...certificateLink(value)}>
+    <TextLink size="sm" underline="always" {...certificateLink(value)}>
       {t(`technology.${technology}`)} {fingerprint.slice(0, 16)}…
     </TextLink>
   );
