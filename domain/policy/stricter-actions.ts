@@ -54,7 +54,7 @@ export function withStricterSignIn<Own extends WithSignIn>(
 ): Own {
   const offered = own.signIn ?? DEFAULT_SIGN_IN;
   const allowed = later.signIn ?? DEFAULT_SIGN_IN;
-  if (allowed.includes('email')) return own;
+  if (allowed.includes('email') || (!isBinding && !later.signIn)) return own;
   const isAllowed = (method: SignInMethod): boolean =>
     isBinding && later.signIn ? allowed.includes(method) : method !== 'email';
   if (offered.every(isAllowed)) return own;

@@ -15,8 +15,9 @@ import type { RuleSet } from './rule-set.ts';
 import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 import { stricterEncrypt, stricterScan } from './stricter-actions.ts';
 
-/** Keeps the check of thousands of rules within a second. All pairs of about 450 rules fit. */
-const COMPARISONS_MAX = 100_000;
+/** Bounds the time for thousands of rules. All pairs of about 450 rules fit. */
+const COMPARISONS_MAX = 200_000;
+const WARNINGS_PER_RULE_MAX = 5;
 
 type Loss = 'stop' | 'encryption' | 'methods' | 'signIn' | 'subject' | 'scan' | 'alert';
 
@@ -58,17 +59,18 @@ export const encryptsBounces = (rule: Rule): boolean =>
   (requires(rule, 'isBounce') || requires(rule, 'nullSender')) &&
   ownAction(rule, 'encrypt')?.otherwise === 'hold';
 
-/** At most one warning for each earlier rule. */
 export function weakenedRules(ruleSet: RuleSet): RuleSetProblem[] {
   const lists = namedLists(ruleSet.lists);
   const rules = [...ruleSet.rules.entries()].filter(([, rule]) => decides(rule));
-  const reach = Math.ceil((2 * COMPARISONS_MAX) / rules.length);
+  const actions = ruleSet.rules.map(({ passes }) => JSON.stringify(passes));
+  const reach = Math.ceil(COMPARISONS_MAX / rules.length);
   return rules.flatMap(([index, earlier], position) => {
     const isRequested = appliesOnlyOnRequest(earlier, ruleSet);
     if (encryptsBounces(earlier) || isOptOutCommand(earlier)) return [];
     const mayOverlap = overlapTest(earlier.when, lists);
-    for (const [, later] of rules.slice(position + 1, position + 1 + reach)) {
-      if (!mayOverlap(later.when)) continue;
+    const warnings: RuleSetProblem[] = [];
+    for (const [laterIndex, later] of rules.slice(position + 1, position + 1 + reach)) {
+      if (actions[laterIndex] === actions[index] || !mayOverlap(later.when)) continue;
       const losses = protectionLosses(earlier, later).filter(
         (loss) => !isRequested || !ADDITIONS.includes(loss),
       );
@@ -78,9 +80,10 @@ export function weakenedRules(ruleSet: RuleSet): RuleSetProblem[] {
         strong: later.name,
         losses: losses.map((loss) => reason(`problem.weakens.loss.${loss}`)),
       });
-      return [problemAt(`rules.${index}.when`, why)];
+      warnings.push(problemAt(`rules.${index}.when`, why));
+      if (warnings.length === WARNINGS_PER_RULE_MAX) break;
     }
-    return [];
+    return warnings;
   });
 }
 

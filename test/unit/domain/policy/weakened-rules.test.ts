@@ -36,6 +36,10 @@ it('names what an earlier rule takes from a later one', () => {
   assert.match(warnings([{ sender: 'example.org' }, SIGN], [CEO, ENCRYPT]), /weakens/);
 });
 
+it('names each rule that is weakened', () => {
+  assert.match(warnings([CEO, SIGN], [{ sizeOver: 9 }, ENCRYPT], [IBAN, ENCRYPT]), /'r1'.*'r2'/);
+});
+
 it('says when a later rule overrides a requested one', () => {
   assert.match(warnings([{ sensitivity: 'private' }, ENCRYPT], [IBAN, { do: 'hold' }]), /would weaken/);
 });
