@@ -60,6 +60,7 @@ const HEADINGS: Readonly<Record<SingleKind, string>> = {
     possible: 'encryption',
     isEncrypted: 'encryption',
     isSigned: 'encryption',
+    protectedConversation: 'encryption',
     pdfPassword: 'encryption',
     webmailAccount: 'encryption',
   },
