@@ -199,6 +199,7 @@ function* sequence(): Generator<keyof typeof STEPS> {
   yield 'send';
   for (let round = 0; round < ROUNDS; round++) {
     const keyLoss = round % 2 === 0 ? 'revokeKey' : 'expireKey';
+    if (rules === 'none') yield 'changeRules';
     yield 'defer';
     yield* shuffled([
       'send',
@@ -207,11 +208,11 @@ function* sequence(): Generator<keyof typeof STEPS> {
       'sendWithReset',
       'reply',
       'forward',
-      'changeRules',
       'resetPassword',
       keyLoss,
     ] as const);
-    yield* shuffled([round % 3 === 1 ? 'kill' : 'drain', 'reply'] as const);
+    if (random() < 0.8) yield 'changeRules';
+    yield* shuffled([round % 3 === 1 ? 'kill' : 'drain', 'reply', 'send'] as const);
     if (random() < 0.6) yield 'deliver';
   }
   yield 'deliver';
