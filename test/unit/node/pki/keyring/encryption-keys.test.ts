@@ -33,6 +33,7 @@ const modelsWith = (certificates: readonly KnownCertificate[]): ReadModels =>
     partnerKeys: { ofAddress: () => [] },
     reach: { namesOf: (address: string) => [address], keysFor: () => [] },
     partners: new PartnersProjection(),
+    uploadedKeys: { uploads: () => [] },
   }) as unknown as ReadModels;
 
 it('never encrypts to a revoked certificate, whoever trusts it', async () => {
