@@ -12,6 +12,8 @@ export interface FirstDecision {
   readonly encrypted: readonly EncryptedCopy[];
   /** Addresses whose copies have already been queued, and are not made again. */
   readonly served?: readonly string[];
+  /** A keyword or its content required the protection, so it starts a protected conversation. */
+  readonly isConfidential?: true;
   /** The rules at the time of acceptance stopped the message, or their result cannot be established. */
   readonly obstacle?: 'stopped' | 'unknown';
 }
@@ -19,6 +21,10 @@ export interface FirstDecision {
 export interface EncryptedCopy {
   /** Absent for the recipient's own copy. */
   readonly deliverTo?: string;
+  /** It was diverted: the recipient was to get no copy. */
+  readonly isDiverted?: true;
+  /** Only its attachments were protected, as linked files. */
+  readonly isForFiles?: true;
   readonly encrypt: 'smime' | 'openpgp' | 'pdf' | 'webmail' | 'tls';
   readonly headers: 'copied' | 'hidden';
   readonly signIn?: readonly SignInMethod[];

@@ -9,7 +9,7 @@ import { isSignMethod, type RecipientFacts } from './facts.ts';
 import type { EncryptedCopy, FirstDecision } from './first-decision.ts';
 import { OVERRIDES } from './overrides.ts';
 import type { Copy, RecipientPlan } from './plan.ts';
-import { protectionLevel } from './protection-order.ts';
+import { PROTECTION_LEVEL, planLevel, protectionLevel } from './protection-order.ts';
 import { reason } from './reasons.ts';
 import { DEFAULT_SIGN_IN } from './sign-in-methods.ts';
 
@@ -33,14 +33,14 @@ export function planWithFirstDecision(
   const current = withoutServed(planWith(ruleSet), first);
   if (overriddenRules.includes(OVERRIDES.firstDecision)) return current;
   const hasLostKey = first.encrypted.length > 0 && lacksKey(current);
-  if (!isDelivered(current) && current.copies.length === 0 && !hasLostKey) return current;
+  if (isStopped(current) && !hasLostKey && satisfies(current, first.encrypted, first)) return current;
   if (first.obstacle) return quarantine(current, first, recipient);
 
   const earlier = withoutServed(planWith(firstRuleAlone(ruleSet, first)), first);
   const required = first.encrypted.length > 0 ? first.encrypted : requiredByRule(earlier, first);
-  if (!hasLostKey && satisfies(current, required)) return current;
+  if (!hasLostKey && satisfies(current, required, first)) return current;
   const mayEnd = isDelivered(earlier) || (first.encrypted.length === 0 && lacksKey(earlier));
-  if (!mayEnd || !satisfies(earlier, required)) return quarantine(current, first, recipient);
+  if (!mayEnd || !satisfies(earlier, required, first)) return quarantine(current, first, recipient);
   const asks = current.asks?.scan && { ...current.asks, ...earlier.asks, scan: current.asks.scan };
   return {
     ...earlier,
@@ -49,23 +49,36 @@ export function planWithFirstDecision(
   };
 }
 
-export function encryptedCopies({
-  recipient,
-  copies,
-}: Pick<RecipientPlan, 'recipient' | 'copies'>): EncryptedCopy[] {
-  return copies.flatMap(({ deliverTo, protection: { encrypt, headers, signIn = DEFAULT_SIGN_IN } }) => {
-    if (encrypt === null) return [];
+/** If an address gets several copies, only the weakest counts. */
+export function encryptedCopies(plan: RecipientPlan): EncryptedCopy[] {
+  const isDiverted = isDelivered(plan) && planLevel(plan) === PROTECTION_LEVEL.notDelivered;
+  const encrypted: EncryptedCopy[] = [];
+  for (const { deliverTo, protection, linksFiles, filesSignIn = DEFAULT_SIGN_IN } of plan.copies) {
+    if (protectionLevel(protection) > planLevel(plan, deliverTo)) continue;
+    const { encrypt, headers, signIn = DEFAULT_SIGN_IN } = protection;
+    const target = { ...(deliverTo !== plan.recipient && { deliverTo }), ...(isDiverted && { isDiverted }) };
     const hasSignIn = encrypt === 'pdf' || encrypt === 'webmail';
-    return [
-      { encrypt, headers, ...(deliverTo !== recipient && { deliverTo }), ...(hasSignIn && { signIn }) },
-    ];
-  });
+    if (encrypt !== null) encrypted.push({ ...target, encrypt, headers, ...(hasSignIn && { signIn }) });
+    if (linksFiles)
+      encrypted.push({
+        ...target,
+        isForFiles: true,
+        encrypt: 'webmail',
+        headers: 'copied',
+        signIn: filesSignIn,
+      });
+  }
+  return encrypted;
 }
 
 export const encryptActions = (passes: readonly Pass[]): EncryptAction[] =>
   passes.flatMap(({ actions }) => actions.filter((action) => action.do === 'encrypt'));
 
 const isDelivered = ({ end }: RecipientPlan): boolean => end.kind === 'delivered';
+
+/** Copies for other addresses, such as an archive, may still be sent. */
+export const isStopped = (plan: RecipientPlan): boolean =>
+  !isDelivered(plan) && planLevel(plan) === PROTECTION_LEVEL.notDelivered;
 
 const lacksKey = ({ end }: RecipientPlan): boolean =>
   end.kind === 'back-to-sender' && end.failure === 'recipient-key-missing';
@@ -97,26 +110,38 @@ function firstRuleAlone(
 
 /** For a message that was waiting: what its rule gives it now or, if nothing, the least that the rule accepts. */
 function requiredByRule(earlier: RecipientPlan, { passes }: FirstDecision): EncryptedCopy[] {
-  if (isDelivered(earlier)) return encryptedCopies(earlier);
-  return encryptActions(passes.filter(({ deliverTo }) => deliverTo === undefined)).map(
-    ({ methods, headers = 'copied' }) => ({ encrypt: methods.includes('tls') ? 'tls' : 'smime', headers }),
-  );
+  if (!isStopped(earlier)) return encryptedCopies(earlier);
+  const own = passes.filter(({ deliverTo }) => deliverTo === undefined);
+  return encryptActions(own.length > 0 ? own : passes).map(({ methods, headers = 'copied' }) => ({
+    encrypt: methods.includes('tls') ? 'tls' : 'smime',
+    headers,
+  }));
 }
 
-/** If the plan redirects the message, the copies that replace the recipient's own must meet its requirement. */
-function satisfies({ recipient, copies }: RecipientPlan, required: readonly EncryptedCopy[]): boolean {
+/** The requirement for the main copy also applies to any copy that takes its place, and there must be one. */
+function satisfies(
+  plan: RecipientPlan,
+  required: readonly EncryptedCopy[],
+  { served = [] }: FirstDecision,
+): boolean {
+  const { recipient, copies } = plan;
   return required.every((first) => {
-    const same = copies.filter(({ deliverTo }) => deliverTo === (first.deliverTo ?? recipient));
-    const compared = same.length > 0 || first.deliverTo !== undefined ? same : copies;
-    return compared.every((copy) => protectsAsWell(copy, first));
+    const address = first.deliverTo ?? recipient;
+    const isMain = first.deliverTo === undefined || first.isDiverted;
+    const same = copies.filter(
+      ({ deliverTo }) => deliverTo === address || (isMain && deliverTo === recipient),
+    );
+    const isReplaced = isMain && same.length === 0 && isDelivered(plan) && !served.includes(address);
+    if (isReplaced && copies.length === 0) return false;
+    return (isReplaced ? copies : same).every((copy) => protectsAsWell(copy, first));
   });
 }
 
-function protectsAsWell({ protection }: Copy, first: EncryptedCopy): boolean {
-  const addsSignIn = protection.signIn?.some(
-    (method) => method !== 'password' && first.signIn?.includes(method) === false,
-  );
-  return protectionLevel(protection) >= protectionLevel(first) && !addsSignIn;
+function protectsAsWell({ protection, linksFiles, filesSignIn }: Copy, first: EncryptedCopy): boolean {
+  const addsSignIn = (methods: EncryptedCopy['signIn'] = []): boolean =>
+    methods.some((method) => method !== 'password' && first.signIn?.includes(method) === false);
+  if (first.isForFiles && linksFiles) return !addsSignIn(filesSignIn);
+  return protectionLevel(protection) >= protectionLevel(first) && !addsSignIn(protection.signIn);
 }
 
 /** A new key releases the message. */

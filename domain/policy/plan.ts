@@ -95,6 +95,8 @@ export interface RecipientPlan {
   readonly recipient: string;
   /** The name of the rule that applied, or null if none did. */
   readonly rule: string | null;
+  /** Set if several rules were combined, because no rule in the rule set then has these passes. */
+  readonly passes?: readonly Pass[];
   readonly copies: readonly Copy[];
   readonly end:
     | { readonly kind: 'delivered' }
@@ -148,11 +150,13 @@ export function planRecipient(
 ): RecipientPlan {
   const reasons: Reason[] = [];
   let sideEffects: SideEffects | null = null;
+  let passes: readonly Pass[] | undefined;
   const direction = directionOf(mail.zone, recipient.isOurs);
   reasons.push(reason(`step.direction.${direction}`));
   const plan = (rule: string | null, copies: Copy[], end: RecipientPlan['end']): RecipientPlan => ({
     recipient: recipient.address,
     rule,
+    ...(passes && { passes }),
     copies,
     end,
     ...(sideEffects && { asks: sideEffects }),
@@ -174,6 +178,7 @@ export function planRecipient(
     return plan(null, [], bounceOrHold(mail, 'no-rule-matches', ''));
   }
   const name = chosen.rule.name;
+  if (chosen.combines) passes = chosen.rule.passes;
   reasons.push(reason('step.rule', { rule: name }));
   if (recipient.keySearch) reasons.push(reason('step.keyLookup', { results: recipient.keySearch }));
   sideEffects = sideEffectsOf(chosen.rule, mail, recipient, reasons);

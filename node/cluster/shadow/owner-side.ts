@@ -282,7 +282,7 @@ async function queryAdopted(
  * Queue entries are removed by a command to `send`, because only it knows which are being delivered.
  */
 function dropMessages(layout: Layout, ids: ReadonlySet<string>, by: string, nowMs: number): void {
-  for (const folder of [layout.spoolReady, layout.spoolKept, layout.spoolHold]) {
+  for (const folder of [layout.spoolReady, layout.spoolKept, layout.spoolHold, layout.spoolDone]) {
     for (const name of namesIn(folder)) {
       if (ids.has(spoolIdIn(name) ?? '')) rmSync(join(folder, name), { force: true });
     }

@@ -14,7 +14,7 @@ import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { CopyMaker } from './copy-maker.ts';
-import { readPriorProgress } from './done-recipients.ts';
+import { readPriorProgress, removePriorProgress } from './done-recipients.ts';
 import type { Drain } from './drain.ts';
 import type { HolderNotifier } from './holder-notifier.ts';
 import type { RetainedOriginals } from './kept-originals.ts';
@@ -258,6 +258,7 @@ export class Reconcile {
     const message = registry.get(id);
     if (message?.holder) notifier.discard(message.holder, id);
     if (!message || message.held || message.savedCount > 0) removeSavedProgress(layout, id);
+    if (!message || message.held) removePriorProgress(layout, id);
     this.#discardAtLostHolder(id, null);
     registry.forget(id);
     kept.end(id, this.#copying);

@@ -168,7 +168,7 @@ async function processAdopted(
   const { ports } = context;
   const { open, bounced } = remainingRecipients(header, progress);
   const parsed = parseMail({ header: open, octets });
-  const outcomes = parsed.kind === 'continue' ? openOutcomes(header, ports.left) : [];
+  const outcomes = parsed.kind === 'continue' && !header.sendBack ? openOutcomes(header, ports.left) : [];
   const pending = new Set(open.envelope.recipients.map(({ address }) => address));
   // Any part may have to wait, so none is queued until all are ready.
   const prepared: (() => Promise<PipelineResult>)[] = [];

@@ -21,7 +21,7 @@ import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 
 export interface MessageFinisher {
-  /** Rejects if the message is still in the spool. */
+  /** `markers` are absent if the pipeline did not finish. Rejects if the message is still in the spool. */
   end(
     job: SpooledJob,
     report: Pick<MailReport, 'recipients' | 'reports'>,
@@ -50,10 +50,12 @@ export function messageFinisher(layout: Layout, recycler: FileRecycler, log: Log
 
   return {
     isReplicated,
-    async end(job, { recipients, reports }, markers = []) {
-      if (!isReplicated()) return recycler.end(job.path);
-      await retainOriginal(job);
-      removePriorProgress(layout, job.spoolId);
+    async end(job, { recipients, reports }, markers) {
+      const keepsOriginal = isReplicated();
+      await (keepsOriginal ? retainOriginal(job) : recycler.end(job.path));
+      // An adopted message that is quarantined without a run continues from its outcomes when it is released.
+      if (markers !== undefined || recipients.length === 0) removePriorProgress(layout, job.spoolId);
+      if (!keepsOriginal) return;
       const copies = recipients.flatMap((recipient) => recipient.copies.map(({ queueId }) => queueId));
       progress.notify({
         type: 'decided',
@@ -66,7 +68,7 @@ export function messageFinisher(layout: Layout, recycler: FileRecycler, log: Log
         })),
         queued: [...new Set([...copies, ...(reports ?? [])])],
         held: recipients.some(({ end }) => end === 'hold'),
-        markers,
+        markers: markers ?? [],
       });
     },
     close: () => progress.close(),

@@ -61,7 +61,7 @@ export function spoolCommands(ports: SpoolCommandPorts): SpoolCalls {
     return { sender, recipients: recipients.map(({ address }) => address), mayBounce };
   }
 
-  /** The quarantine can keep neither unsent notices, nor the fact that recipients are to be bounced or are done. */
+  /** Notices and bounces must not wait in the quarantine with the message. */
   function mayHold(header: SpoolHeader): boolean {
     if (header.sendBack) return false;
     const done = readPriorProgress(layout, header.spoolId);

@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { decide } from '#domain/policy/decide.ts';
 import { OVERRIDES } from '#domain/policy/overrides.ts';
+import { encryptedCopies } from '#domain/policy/plan-first-decision.ts';
+import { decisionBehind } from '#node/mail/protect/pipeline/plan/first-decisions.ts';
 import { book, mail, partner } from './facts.ts';
 
 const encrypt = (methods, otherwise = 'clear', more = {}) => ({
@@ -87,4 +89,69 @@ describe('a message that was waiting', () => {
 
 it('a message whose first decision is unknown is quarantined', () => {
   assert.equal(outcome(first([PLAIN], [], { obstacle: 'unknown' }), [PLAIN]), 'first-decision-unknown');
+});
+
+describe('the decision that a plan leaves behind', () => {
+  const facts = { ...mail, subject: 'lab', sensitivity: 'private' };
+  function decided(ruleSet, hasKey) {
+    const recipient = { ...partner, possible: { smime: hasKey, openpgp: false, pdf: true, webmail: true } };
+    const [result] = decide(() => ruleSet, {
+      mail: facts,
+      recipients: [recipient],
+      past: [],
+      isPortalCopy: false,
+      wordsGiven: [],
+    });
+    return decisionBehind(
+      { facts, recipientFacts: new Map([[partner.address, recipient]]) },
+      result,
+      ruleSet,
+    );
+  }
+
+  it('has the demands of both of two combined rules', () => {
+    const later = { actions: [{ do: 'sign' }, ...encrypt(['smime']).actions] };
+    const combined = book([
+      { name: 'private', when: { sensitivity: 'private' }, passes: [encrypt(['smime'], 'hold')] },
+      { name: 'lab', when: { subjectContains: 'lab' }, passes: [later] },
+    ]);
+    assert.equal(outcome(decided(combined, false), [later]), 'protection-unavailable');
+  });
+
+  it('protects a diverted message from its original recipient', () => {
+    const diverting = rules([{ ...encrypt(['smime'], 'hold'), deliverTo: 'other@else.example' }]);
+    for (const hasKey of [true, false])
+      assert.equal(outcome(decided(diverting, hasKey), [PLAIN]), 'protection-unavailable');
+  });
+
+  it('keeps linked files out of an unencrypted message', () => {
+    const copies = [{ deliverTo: partner.address, protection: { encrypt: null }, linksFiles: true }];
+    const linked = first(
+      [PLAIN],
+      encryptedCopies({ recipient: partner.address, copies, end: { kind: 'delivered' } }),
+    );
+    assert.equal(outcome(linked, [PLAIN]), 'protection-unavailable');
+    assert.equal(outcome(linked, [encrypt(['pdf'])]), 'now: pdf');
+  });
+
+  it('changes nothing while rules and keys are the same', () => {
+    const ends = [
+      encrypt(['smime'], 'back-to-sender'),
+      encrypt(['smime'], 'hold'),
+      encrypt(['pdf']),
+      encrypt(['tls']),
+      PLAIN,
+    ];
+    for (const passes of ends.flatMap((end) => [[end], [ARCHIVE, end], [PLAIN, end]]))
+      assert.deepEqual(
+        plan(decided(rules(passes), false), passes),
+        plan(undefined, passes),
+        JSON.stringify(passes),
+      );
+  });
+
+  it('does not let a message vanish because its archive copy has been sent', () => {
+    const archived = first([ARCHIVE, encrypt(['smime'])], [SMIME], { served: [ARCHIVE.deliverTo] });
+    assert.equal(outcome(archived, [ARCHIVE]), 'protection-unavailable');
+  });
 });

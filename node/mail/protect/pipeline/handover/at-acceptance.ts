@@ -1,24 +1,34 @@
 /** Reconstructs a decision of which there is no record, from the rules and keys at the time of acceptance. */
 
+import { hash } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
+import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { OpenedMail, ParsedMail } from '#domain/mail/stages.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
 import { PERSON_UNKNOWN } from '#domain/policy/facts.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
-import { encryptActions, encryptedCopies } from '#domain/policy/plan-first-decision.ts';
+import { encryptActions, isStopped } from '#domain/policy/plan-first-decision.ts';
 import { PROTECTION_LEVEL, planLevel } from '#domain/policy/protection-order.ts';
 import { classify } from '../classify/gather-facts.ts';
 import { ruleSetCache } from '../classify/rule-set-cache.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { CallMain, FactsRequest } from '../contracts/requests.ts';
 import { planMail } from '../plan/decide.ts';
-import { type FirstDecisions, ruleBehind } from '../plan/first-decisions.ts';
+import { decisionBehind, type FirstDecisions } from '../plan/first-decisions.ts';
 import { withRequiredContent } from '../plan/search-content.ts';
 import { withTlsFacts } from '../plan/tls-facts.ts';
 
 const UNKNOWN: FirstDecision = { rule: null, passes: [], encrypted: [], obstacle: 'unknown' };
 
 class NoRulesAtAcceptance extends Error {}
+
+/** A deferred message is retried often, and each reconstruction may replay the event log. */
+const reconstructed = new LRUCache<string, FirstDecisions>({
+  maxSize: 20_000,
+  sizeCalculation: ({ size }) => size + 1,
+  ttl: HOUR_MS,
+});
 
 /** `isAdopted`: another gateway accepted the message, and may have seen other answers from outside servers. */
 export async function decisionsAtAcceptance(
@@ -27,6 +37,10 @@ export async function decisionsAtAcceptance(
   isAdopted: boolean,
   ports: PipelinePorts,
 ): Promise<FirstDecisions> {
+  const { spoolId, pastRules, envelope } = mail.header;
+  const key = hash('sha256', JSON.stringify([spoolId, pastRules, envelope.recipients, isAdopted]));
+  const known = reconstructed.get(key);
+  if (known) return known;
   const decisions = new Map<string, FirstDecision>();
   if (mail.header.portalCopy) return decisions;
   const context = await classifyAtAcceptance(parsed, isAdopted, ports.callMain);
@@ -37,9 +51,10 @@ export async function decisionsAtAcceptance(
   const ruleSetFor = (recipient: string): CompiledRuleSet => context.policyOf(recipient).book;
   const accepted = { ...mail, ...context.mail, facts: { ...mail.facts, ...context.mail.facts } };
   const searched = await withRequiredContent(accepted, ruleSetFor, ports.callMain);
-  for (const plan of planMail(await withTlsFacts(searched, context, ports), ruleSetFor)) {
-    if (!isAdopted && (plan.inDoubt || plan.awaitsLookup)) continue; // It has been waiting for that answer.
-    const decision = { ...ruleBehind(plan, ruleSetFor(plan.recipient)), encrypted: encryptedCopies(plan) };
+  const plans = planMail(await withTlsFacts(searched, context, ports), ruleSetFor);
+  for (const plan of plans) {
+    if (!isAdopted && awaitsAnswer(plan)) continue; // It has been waiting for that answer.
+    const decision = decisionBehind(searched, plan, ruleSetFor(plan.recipient));
     const methods = encryptActions(decision.passes).flatMap((action) => action.methods);
     // A domain's TLS policy has no history. An owner that has reported any progress has also reported its bindings.
     const mayHaveUsedTls =
@@ -48,12 +63,16 @@ export async function decisionsAtAcceptance(
       methods.includes('tls') &&
       !mail.facts.isEncrypted &&
       planLevel(plan) === PROTECTION_LEVEL.unencrypted;
-    if (isStopped(plan)) decisions.set(plan.recipient, { ...decision, obstacle: 'stopped' });
+    if (isStopped(plan) && endsByRule(plan))
+      decisions.set(plan.recipient, { ...decision, obstacle: 'stopped' });
     else if (mayHaveUsedTls) decisions.set(plan.recipient, { ...decision, obstacle: 'unknown' });
     else if (methods.length + decision.encrypted.length > 0) decisions.set(plan.recipient, decision);
   }
+  if (!plans.some(awaitsAnswer)) reconstructed.set(key, decisions);
   return decisions;
 }
+
+const awaitsAnswer = ({ inDoubt, awaitsLookup }: RecipientPlan): boolean => Boolean(inDoubt ?? awaitsLookup);
 
 /** Null if no rule set had been published by then. */
 async function classifyAtAcceptance(parsed: ParsedMail, isAdopted: boolean, callMain: CallMain) {
@@ -77,7 +96,7 @@ async function classifyAtAcceptance(parsed: ParsedMail, isAdopted: boolean, call
 }
 
 /** Whether the rules stop the message, whatever keys the recipient has. */
-function isStopped({ end }: RecipientPlan): boolean {
+function endsByRule({ end }: RecipientPlan): boolean {
   if (end.kind === 'hold') return end.byRule === true || end.reason.startsWith(PERSON_UNKNOWN);
   if (end.kind === 'back-to-sender')
     return end.failure === 'no-rule-matches' || end.failure === 'mistyped-command';

@@ -5,7 +5,7 @@
 
 import { withAddress } from '#domain/formats/address/address.ts';
 import { type CopyGroup, readerOf } from '#domain/mail/groups.ts';
-import type { HeldRecipient, OpenedMail, PlannedMail } from '#domain/mail/stages.ts';
+import type { HeldRecipient, OpenedMail } from '#domain/mail/stages.ts';
 import { isSignMethod } from '#domain/policy/facts.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
 import type { Copy, RecipientPlan } from '#domain/policy/plan.ts';
@@ -15,6 +15,7 @@ import { STOPPED } from '#node/storage/spool/hold-folder.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import type { PolicyContext, PolicySnapshot } from '../contracts/requests.ts';
 import type { RewrittenMail } from '../contracts/rewritten-mail.ts';
+import { withFirstDecisions } from '../plan/first-decisions.ts';
 import { LOOKUP_PENDING } from '../plan/pending-lookups.ts';
 import { protectMail } from '../protect/protect.ts';
 import { rewriteMail, subjectCommands } from '../rewrite/rewrite.ts';
@@ -45,9 +46,11 @@ export async function resumeRun(
   ports: PipelinePorts,
 ): Promise<Run> {
   const byRecipient = new Map(outcome.recipients.map((first) => [first.plan.recipient, first]));
+  const firstDecisions = new Map<string, FirstDecision>();
+  for (const [address, { decision }] of byRecipient) if (decision) firstDecisions.set(address, decision);
   const rewrite = (recipients: readonly Resumed[]): Promise<RewrittenMail> => {
     const plans = recipients.map((recipient) => ({ ...resumedPlan(recipient), end: DELIVERED }));
-    return rewriteMail({ ...mail, plans } satisfies PlannedMail, context, ports);
+    return rewriteMail({ ...withFirstDecisions(mail, firstDecisions), plans }, context, ports);
   };
 
   let recipients = outcome.recipients.map((first) =>

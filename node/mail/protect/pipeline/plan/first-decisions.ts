@@ -3,6 +3,7 @@
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { ClassifiedMail, HeldRecipient, OpenedMail, ProtectedMail } from '#domain/mail/stages.ts';
 import type { CompiledRuleSet } from '#domain/policy/compile.ts';
+import { isConfidential } from '#domain/policy/conversation-marks.ts';
 import type { RuleSetFor } from '#domain/policy/decide.ts';
 import { PERSON_UNKNOWN } from '#domain/policy/facts.ts';
 import type { FirstDecision } from '#domain/policy/first-decision.ts';
@@ -45,13 +46,21 @@ export function headerWithDecisions({ header, held }: ProtectedMail, decisions: 
   return { ...header, firstDecisions };
 }
 
-export const ruleBehind = (
-  { rule }: RecipientPlan,
-  { book }: CompiledRuleSet,
-): Pick<FirstDecision, 'rule' | 'passes'> => ({
-  rule,
-  passes: book.rules.find(({ name }) => name === rule)?.passes ?? [],
-});
+export function decisionBehind(
+  mail: ClassifiedMail,
+  plan: RecipientPlan,
+  ruleSet: CompiledRuleSet,
+): FirstDecision {
+  const { rule } = plan;
+  const recipient = mail.recipientFacts.get(plan.recipient)!;
+  const isMarked = mail.facts.zone === 'inside' && isConfidential(ruleSet, mail.facts, recipient, plan);
+  return {
+    rule,
+    passes: plan.passes ?? ruleSet.book.rules.find(({ name }) => name === rule)?.passes ?? [],
+    encrypted: encryptedCopies(plan),
+    ...(isMarked && { isConfidential: true }),
+  };
+}
 
 /** What later decisions must respect after this run. */
 export function decisionsAfter(mail: ProtectedMail, ruleSetFor: RuleSetFor): FirstDecisions {
@@ -66,27 +75,23 @@ export function decisionsAfter(mail: ProtectedMail, ruleSetFor: RuleSetFor): Fir
 
 /** Undefined if it has not been decided yet how to send the message. */
 function decisionAfter(
-  mail: Pick<ClassifiedMail, 'recipientFacts'>,
+  mail: ClassifiedMail,
   plan: RecipientPlan,
   held: HeldRecipient | undefined,
   ruleSetFor: RuleSetFor,
 ): FirstDecision | undefined {
   const earlier = mail.recipientFacts.get(plan.recipient)?.firstDecision;
-  const rule = ruleBehind(plan, ruleSetFor(plan.recipient));
+  const decision = decisionBehind(mail, plan, ruleSetFor(plan.recipient));
   if (!held) {
-    const basis = earlier && earlier.rule === plan.rule ? earlier : rule;
-    return {
-      rule: basis.rule,
-      passes: basis.passes,
-      encrypted: encryptedCopies(plan),
-      ...(earlier?.served && { served: earlier.served }),
-    };
+    const { obstacle: _, ...merged } = { ...earlier, ...decision };
+    return earlier?.rule === plan.rule ? { ...merged, passes: earlier.passes } : merged;
   }
   // An operator who releases the message past a rule need not confirm that twice.
   const isSuperseded = earlier?.obstacle && held.rule !== undefined && held.rule !== OVERRIDES.firstDecision;
   if (earlier && !isSuperseded) return earlier;
   const isUndecided = held.reason === LOOKUP_PENDING || held.reason.startsWith(PERSON_UNKNOWN);
   const isSkippable = held.rule === plan.rule || held.rule === OVERRIDES.unreadable;
-  if (isUndecided || isSkippable || encryptActions(rule.passes).length === 0) return undefined;
-  return { ...rule, encrypted: [] };
+  const protects = encryptActions(decision.passes).length + decision.encrypted.length > 0;
+  if (isUndecided || isSkippable || !protects) return undefined;
+  return { ...decision, encrypted: [] };
 }

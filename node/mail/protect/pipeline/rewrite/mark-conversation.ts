@@ -44,6 +44,7 @@ function startsConversation(mail: PlannedMail, plan: RecipientPlan, ruleSet: Com
   const encryption = versions.get(plan.recipient)?.verdict.encryption ?? 'none';
   if (facts.isEncrypted || encryption !== 'none') return from === null || !ruleSet.encryptsEverything(from);
   const recipient = recipientFacts.get(plan.recipient);
+  if (recipient?.firstDecision?.isConfidential) return true;
   return (
     facts.zone === 'inside' && recipient !== undefined && isConfidential(ruleSet, facts, recipient, plan)
   );
