@@ -3,10 +3,13 @@
  * qpdf opens the PDFs. SEALGATE_SEED chooses the sequence, and SEALGATE_ROUNDS its length.
  */
 import assert from 'node:assert/strict';
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { seededRandom } from '../support/fault/seeded-random.ts';
 import { gnupgPartner } from '../support/gateway/gnupg-partner.ts';
 import { partsOf, pdfPartner } from '../support/gateway/pdf-partner.ts';
+import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { ALICE, type HandoverPair, handoverPair, PASS_EVERYTHING, readableText } from './handover-pair.ts';
 
 const SEED = Number(process.env.SEALGATE_SEED ?? 1);
@@ -58,7 +61,24 @@ after(async () => {
   qpdf.remove();
 });
 
+/** A person takes longer to press Reply than the gateways take to copy their records of conversations. */
+async function conversationsCopied() {
+  const sizes = ({ layout: { conversations: folder } }: Gateway) =>
+    folder
+      ? readdirSync(folder)
+          .map((name) => statSync(join(folder, name)).size)
+          .filter(Boolean)
+          .join()
+      : '';
+  await pair.eventually(
+    () => new Set(pair.cluster.gateways.map(sizes)).size === 1,
+    'conversations are not copied',
+  );
+  await pair.synchronise();
+}
+
 async function send(to: string[], subject: string, parent?: Sent, headers = '') {
+  if (parent) await conversationsCopied();
   const quote = parent ? `> ${parent.secret}` : '';
   const message = await pair.send(pick(pair.cluster.gateways), to, { subject, headers, quote });
   await pair.processed();

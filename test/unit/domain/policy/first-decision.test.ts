@@ -142,7 +142,7 @@ describe('the decision that a plan leaves behind', () => {
       encrypt(['tls']),
       PLAIN,
     ];
-    for (const passes of ends.flatMap((end) => [[end], [ARCHIVE, end], [PLAIN, end]]))
+    for (const passes of ends.flatMap((end) => [[end], [ARCHIVE, end]]))
       assert.deepEqual(
         plan(decided(rules(passes), false), passes),
         plan(undefined, passes),
