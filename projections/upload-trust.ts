@@ -4,24 +4,49 @@
  */
 import { certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
+import type { FailedLookup } from '#domain/policy/facts.ts';
 import type { KnownCertificate } from './certificates.ts';
 import type { KnownPartnerKey } from './partner-keys.ts';
 import type { ReadModels } from './read-models.ts';
 
 type Models = Pick<ReadModels, 'uploadedKeys' | 'organisations' | 'people'>;
 
-export function isForeignUpload(
+/** `unattributed`: an earlier release did not record the account, and it may have been this organisation's. */
+function uploadTrust(
   { uploadedKeys, organisations, people }: Models,
   stream: string,
   organisation: string | null,
-): boolean {
+): 'applies' | 'foreign' | 'unattributed' {
   const uploads = uploadedKeys.uploads(stream);
-  if (uploads.length === 0 || !organisations.mayHaveIsolated()) return false;
+  if (uploads.length === 0 || !organisations.mayHaveIsolated()) return 'applies';
   const isShared = (domain: string): boolean => {
     const owner = people.organisationOf(`postmaster@${domain}`);
     return owner !== null && organisation !== null && !organisations.areIsolated(owner, organisation);
   };
-  return !uploads.some((domains) => domains.length > 0 && domains.every(isShared));
+  if (uploads.some((domains) => domains.length > 0 && domains.every(isShared))) return 'applies';
+  return uploads.some((domains) => domains.some(isShared)) ? 'unattributed' : 'foreign';
+}
+
+export const isForeignUpload = (models: Models, stream: string, organisation: string | null): boolean =>
+  uploadTrust(models, stream, organisation) !== 'applies';
+
+/** Such a key is not used, but its owner must not get unencrypted mail instead. */
+export function unattributedUpload(
+  models: ReadModels,
+  address: string,
+  organisation: string,
+): FailedLookup | undefined {
+  if (!models.organisations.mayHaveIsolated()) return undefined;
+  const streams = {
+    smime: models.certificates.ofAddress(address).map(({ facts }) => certificateStream(facts.sha256)),
+    openpgp: models.partnerKeys.ofAddress(address).map(({ fingerprint }) => partnerKeyStream(fingerprint)),
+  };
+  const methods = (['smime', 'openpgp'] as const).filter((method) =>
+    streams[method].some((stream) => uploadTrust(models, stream, organisation) === 'unattributed'),
+  );
+  if (methods.length === 0) return undefined;
+  const why = 'an operator must trust or distrust the key that was uploaded in webmail';
+  return { failure: 'key-lookup-failed', methods, why, isKeyKnown: true };
 }
 
 export const certificateAsSeenBy = (

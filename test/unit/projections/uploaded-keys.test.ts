@@ -1,30 +1,43 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import type { RecordedEvent } from '#projections/recorded-event.ts';
-import { isForeignUpload } from '#projections/upload-trust.ts';
+import { isForeignUpload, unattributedUpload } from '#projections/upload-trust.ts';
 import { UploadedKeysProjection } from '#projections/uploaded-keys.ts';
 
-/** The organisations that may use a key uploaded under release 0.3.0, when the address had accounts for these senders. */
-function usersOfOldUpload(...senders: string[]): string[] {
+const stream = partnerKeyStream('ab');
+
+/** The models after a key was uploaded under release 0.3.0, when the address had accounts for these senders. */
+function afterOldUpload(...senders: string[]) {
   const uploadedKeys = new UploadedKeysProjection({
     accountsOf: () => senders.map((sender) => ({ sender })),
   } as never);
-  const stream = 'openpgp/ab';
   uploadedKeys.apply({
     stream,
     kind: 'PartnerKeyTrusted',
     actor: 'partner/mia@client.example',
     reason: 'uploaded in webmail',
   } as RecordedEvent);
-  const models = {
+  return {
+    certificates: { ofAddress: () => [] },
+    partnerKeys: { ofAddress: () => [{ fingerprint: 'ab' }] },
     uploadedKeys,
     organisations: { mayHaveIsolated: () => true, areIsolated: (a: string, b: string) => a !== b },
     people: { organisationOf: (address: string) => address.split(/[@.]/)[1] },
   };
-  return ['town', 'clinic'].filter((name) => !isForeignUpload(models as never, stream, name));
 }
+
+const usersOfOldUpload = (...senders: string[]) =>
+  ['town', 'clinic'].filter((name) => !isForeignUpload(afterOldUpload(...senders), stream, name));
 
 it('attributes an earlier upload to an organisation only if no other had an account', () => {
   assert.deepEqual(usersOfOldUpload('clerk@town.example'), ['town']);
   assert.deepEqual(usersOfOldUpload('clerk@town.example', 'ward@clinic.example'), []);
+});
+
+it('forbids unencrypted mail from the organisations whose upload it may have been', () => {
+  const models = afterOldUpload('clerk@town.example', 'ward@clinic.example');
+  const { methods, isKeyKnown } = unattributedUpload(models, 'mia@client.example', 'clinic');
+  assert.deepEqual([methods, isKeyKnown], [['openpgp'], true]);
+  assert.equal(unattributedUpload(models, 'mia@client.example', 'school'), undefined);
 });

@@ -29,6 +29,7 @@ import { namesOfUser } from '#node/pki/keyring/user-names.ts';
 import { boundsOf, CLOCK_IN_DOUBT, clockInDoubt } from '#node/platform/clock/clock-watch.ts';
 import { visibleLists } from '#projections/list-visibility.ts';
 import type { ReadModels } from '#projections/read-models.ts';
+import { unattributedUpload } from '#projections/upload-trust.ts';
 import { accountsFor, currentAccountFor } from '#projections/webmail-owners.ts';
 import type { UserDirectory } from '../directory/user-directory.ts';
 import type { FactsRequest, RecipientKeys } from '../pipeline/contracts/requests.ts';
@@ -112,7 +113,10 @@ export async function recipientKeys(
   const hasOneKind = !discovered && !found.certificate.found !== !found.openPgp.found;
   const { certificate, openPgp } = strictProfile ? restrictToProfile(found, strictProfile) : found;
   const failedLookup =
-    discovered?.unusable ?? (await keysInDoubt(ports, address, organisation, found)) ?? certificate.unchecked;
+    discovered?.unusable ??
+    (await keysInDoubt(ports, address, organisation, found)) ??
+    unattributedUpload(models, address, organisation) ??
+    certificate.unchecked;
   const searched = ports.search.summaryFor(address);
   const isOurs = scope.isOurs(address);
   const language = languageOf(models, address);
