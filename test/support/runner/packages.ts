@@ -7,6 +7,7 @@ import { installDebianPackages, unpackDebianPackage } from './debian.ts';
 export const INSTALLED = {
   acl: ['setfacl', 'getfacl'],
   age: ['age', 'age-keygen'],
+  bzip2: ['bzip2'],
   'c-icap': ['/usr/bin/c-icap'],
   'clamav-daemon': ['/usr/sbin/clamd'],
   chromium: [process.env.SEALGATE_TEST_CHROMIUM ?? 'chromium'],
@@ -70,6 +71,7 @@ export const INSTALLED = {
   unbound: ['/usr/sbin/unbound', 'unbound-control'],
   unzip: ['unzip'],
   'ytnef-tools': ['ytnef'],
+  'xz-utils': ['xz'],
   zip: ['zip'],
 } as const;
 

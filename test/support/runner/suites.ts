@@ -37,6 +37,7 @@ const COMMON = [
 ] as const;
 /** Other mail servers, directories and clients, for the integration and system suites. */
 const PEERS = [
+  'bzip2',
   'clamav-daemon',
   'curl',
   'gpgsm',
@@ -51,6 +52,7 @@ const PEERS = [
   'slapd',
   'squid',
   'swaks',
+  'xz-utils',
   'zip',
 ] as const;
 const SAMBA = ['samba', 'samba-ad-provision', 'samba-dsdb-modules', 'samba-vfs-modules'] as const;
