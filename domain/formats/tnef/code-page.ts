@@ -1,5 +1,6 @@
 /** Maps Windows code pages to MIME charset names. */
-import { decodeCharset } from '#domain/formats/mime/encoded-word.ts';
+import { isAscii } from 'node:buffer';
+import { decodeCharset, isDecodable } from '#domain/formats/mime/encoded-word.ts';
 
 const CHARSETS: Readonly<Record<number, string>> = {
   874: 'windows-874',
@@ -31,7 +32,20 @@ export function charsetOfCodePage(codePage: number): string | null {
   return CHARSETS[codePage] ?? null;
 }
 
-/** An unknown code page is read as Western European, because unaccented letters are the same in all of them. */
+/** UTF-16, UTF-32, the national variants of ASCII, HZ and UTF-7. */
+const REDEFINES_ASCII = [1200, 1201, 12000, 12001, 20106, 20107, 20108, 52936, 65000];
+
+/** Whether `decodeCodePage` has to guess what this text means. */
+export function isGuessed(codePage: number, octets: Uint8Array): boolean {
+  if (codePage === WESTERN) return false;
+  const text = octets.subarray(0, octets.findLastIndex((octet) => octet !== 0) + 1);
+  const charset = charsetOfCodePage(codePage);
+  if (charset !== null) return !isDecodable(charset, text);
+  if (text.length === 0) return false;
+  return REDEFINES_ASCII.includes(codePage) || !isAscii(text) || !isDecodable(`cp${codePage}`, text);
+}
+
+/** An unknown code page is read as Western European, because unaccented letters are the same in most of them. */
 export function decodeCodePage(codePage: number, octets: Uint8Array): string {
   const charset = charsetOfCodePage(codePage) ?? charsetOfCodePage(WESTERN)!;
   return decodeCharset(charset, octets) ?? Buffer.from(octets).toString('latin1');

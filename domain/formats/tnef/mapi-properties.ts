@@ -1,7 +1,7 @@
 /** Reads the MAPI property lists in `winmail.dat` ([MS-OXTNEF] §2.1.3.4). Property IDs are those of [MS-OXPROPS]. */
 import type { Buffer } from 'node:buffer';
 import { type ByteCursor, TnefError } from './byte-cursor.ts';
-import { decodeCodePage } from './code-page.ts';
+import { decodeCodePage, isGuessed } from './code-page.ts';
 
 const TYPE = { boolean: 0x000b, object: 0x000d, string8: 0x001e, unicode: 0x001f, binary: 0x0102 } as const;
 /** [MS-OXCDATA] §2.11.1: the size of each fixed-length type, padded to four octets. */
@@ -45,6 +45,13 @@ export class MapiProperties {
       }
     }
     return this;
+  }
+
+  /** Whether a string is in an unknown code page. */
+  get hasGuessedText(): boolean {
+    return [...this.#byId.values()].some(
+      ({ type, value }) => type === TYPE.string8 && isGuessed(this.#codePage, value),
+    );
   }
 
   /** Empty if the property is absent. */

@@ -7,7 +7,7 @@
  */
 import { Buffer } from 'node:buffer';
 import { ByteCursor, TnefError } from './byte-cursor.ts';
-import { charsetOfCodePage, decodeCodePage, WESTERN } from './code-page.ts';
+import { charsetOfCodePage, decodeCodePage, isGuessed, WESTERN } from './code-page.ts';
 import { decompressRtf } from './compressed-rtf.ts';
 import { MapiProperties, truncateAtNul } from './mapi-properties.ts';
 import type { OutlookFile, OutlookHtml, OutlookMessage, OutlookPerson } from './outlook-message.ts';
@@ -61,6 +61,14 @@ const DEPTH_MAX = 10;
 /** Enough for a message to a whole company, at a few hundred octets per recipient. */
 const RECIPIENTS_MAX = 10_000;
 
+const TEXT_ATTRIBUTES: readonly number[] = [
+  ATTRIBUTE.subject,
+  ATTRIBUTE.body,
+  ATTRIBUTE.attachTitle,
+  ATTRIBUTE.attachTransportName,
+];
+const GUESSED_TEXT = 'text in an unknown code page';
+
 interface RawAttachment {
   title: string;
   content: Buffer | null;
@@ -89,12 +97,14 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
   let codePage = WESTERN;
   let properties = new MapiProperties(codePage);
   let people: OutlookPerson[] = [];
+  let hasGuessedText = false;
   while (from.left > 0 && !isPadding(from.rest())) {
     from.u8(); // The level, which the attribute implies.
     const attribute = from.u16();
     from.u16();
     const data = from.take(from.u32());
     from.u16(); // The checksum, which some programs get wrong.
+    hasGuessedText ||= TEXT_ATTRIBUTES.includes(attribute) && isGuessed(codePage, data);
     if (attribute === ATTRIBUTE.codePage && data.length >= 4) codePage = data.readUInt32LE(0) || WESTERN;
     else if (attribute === ATTRIBUTE.messageProperties)
       properties = new MapiProperties(codePage).read(new ByteCursor(data));
@@ -106,7 +116,8 @@ export function readTnef(octets: Buffer, budget: TnefBudget, depth = 0): Outlook
   }
   const textOf = (attribute: number) =>
     truncateAtNul(decodeCodePage(codePage, texts.get(attribute) ?? Buffer.alloc(0)));
-  const notRead: string[] = [];
+  hasGuessedText ||= properties.hasGuessedText || files.some((file) => file.properties?.hasGuessedText);
+  const notRead = hasGuessedText ? [GUESSED_TEXT] : [];
   const objects: Buffer[] = [];
   const body = bodyOf({ properties, text: textOf(ATTRIBUTE.body), codePage, notRead, budget });
   return {
@@ -193,6 +204,7 @@ function bodyOf(raw: RawBody): Pick<OutlookMessage, 'text' | 'html'> {
   budget.rtfBytes -= rtf.length;
   const body = readRtfBody(rtf);
   if (body.hasPictures) notRead.push('an image embedded in the RTF body');
+  if (body.hasGuessedText) notRead.push(GUESSED_TEXT);
   if (body.kind === 'text') return { text: text || body.text, html: null };
   return { text, html: { octets: Buffer.from(body.text, 'utf8'), charset: 'utf-8', text: body.text } };
 }

@@ -10,6 +10,7 @@ export interface RtfBody {
   readonly kind: 'html' | 'text';
   readonly text: string;
   readonly hasPictures: boolean;
+  readonly hasGuessedText: boolean;
 }
 
 /** Markup makes the text grow, but only an attack would exceed this. */
@@ -25,7 +26,12 @@ export function readRtfBody(rtf: Buffer): RtfBody {
   writer.colours = reader.colours;
   reader.read(rtf);
   const kind = origin === 'text' ? 'text' : 'html';
-  return { kind, text: writer.end(), hasPictures: origin === 'rich' && reader.hasPictures };
+  return {
+    kind,
+    text: writer.end(),
+    hasPictures: origin === 'rich' && reader.hasPictures,
+    hasGuessedText: reader.hasGuessedText,
+  };
 }
 
 /** The format of the text before it was converted to RTF. */

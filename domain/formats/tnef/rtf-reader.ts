@@ -5,7 +5,7 @@
  */
 import { Buffer } from 'node:buffer';
 import { TnefError } from './byte-cursor.ts';
-import { decodeCodePage, WESTERN } from './code-page.ts';
+import { decodeCodePage, isGuessed, WESTERN } from './code-page.ts';
 import { type RtfToken, rtfTokens } from './rtf-tokens.ts';
 
 export interface RtfStyle {
@@ -52,6 +52,11 @@ const FONT_PAGES: Readonly<Record<number, number>> = {
   ...{ 0: 1252, 77: 10000, 128: 932, 129: 949, 134: 936, 136: 950, 161: 1253, 162: 1254, 163: 1258 },
   ...{ 177: 1255, 178: 1256, 186: 1257, 204: 1251, 222: 874, 238: 1250 },
 };
+/** The default and symbol charsets, which have no code page of their own. */
+const NEUTRAL_CHARSETS = [1, 2];
+const UNKNOWN_PAGE = -1;
+/** [MSFT-RTF] "Character set". */
+const DOCUMENT_PAGES: Readonly<Record<string, number>> = { mac: 10000, pc: 437, pca: 850 };
 
 const CHARACTERS: Readonly<Record<string, string>> = {
   ...{ lquote: '‘', rquote: '’', ldblquote: '“', rdblquote: '”', bullet: '•', endash: '–', emdash: '—' },
@@ -87,6 +92,8 @@ export class RtfReader {
   readonly colours: (string | null)[] = [];
   /** The text has embedded pictures or objects, which are not read. */
   hasPictures = false;
+  /** Some text is in an unknown code page. */
+  hasGuessedText = false;
   readonly #writer: RtfWriter;
   readonly #fonts = new Map<number, number>();
   readonly #outer: State[] = [];
@@ -225,11 +232,14 @@ export class RtfReader {
     const state = this.#state;
     const isOn = parameter !== 0;
     const { style } = state;
-    if (word === 'ansicpg') this.#codePage = parameter ?? WESTERN;
+    if (word === 'ansicpg') this.#codePage = parameter || WESTERN;
+    else if (Object.hasOwn(DOCUMENT_PAGES, word)) this.#codePage = DOCUMENT_PAGES[word]!;
+    else if (word === 'cpg' && parameter && state.destination === 'fonts')
+      this.#fonts.set(state.font, parameter);
     else if (word === 'uc') state.substitute = Math.max(0, parameter ?? 1);
     else if (word === 'htmlrtf') state.forRtfOnly = isOn;
     else if (word === 'f') state.font = parameter ?? -1;
-    else if (word === 'fcharset') this.#fonts.set(state.font, FONT_PAGES[parameter ?? 0] ?? this.#codePage);
+    else if (word === 'fcharset') this.#fonts.set(state.font, this.#fontCodePage(parameter ?? 0));
     else if (word === 'red') this.#rgb = [parameter ?? 0, this.#rgb[1]!, this.#rgb[2]!, 1];
     else if (word === 'green') this.#rgb = [this.#rgb[0]!, parameter ?? 0, this.#rgb[2]!, 1];
     else if (word === 'blue') this.#rgb = [this.#rgb[0]!, this.#rgb[1]!, parameter ?? 0, 1];
@@ -243,6 +253,10 @@ export class RtfReader {
     else if (word === 'cf') state.style = { ...style, colour: parameter ?? 0 };
     else if (Object.hasOwn(CHARACTERS, word)) this.#write(CHARACTERS[word] as string);
     else if (STRUCTURE_WORDS.has(word) && this.#isVisible()) this.#takeStructureWord(word);
+  }
+
+  #fontCodePage(charset: number): number {
+    return NEUTRAL_CHARSETS.includes(charset) ? this.#codePage : (FONT_PAGES[charset] ?? UNKNOWN_PAGE);
   }
 
   #takeStructureWord(word: string): void {
@@ -276,7 +290,9 @@ export class RtfReader {
     this.#octets = [];
     // [MS-OXRTFEX] §2.1.3.1.4: tags use the document's code page, and text uses that of its font.
     const fontCodePage = this.#state.destination === 'html' ? undefined : this.#fonts.get(this.#state.font);
-    this.#write(decodeCodePage(fontCodePage ?? this.#codePage, octets));
+    const codePage = fontCodePage ?? this.#codePage;
+    this.hasGuessedText ||= this.#isVisible() && isGuessed(codePage, octets);
+    this.#write(decodeCodePage(codePage === UNKNOWN_PAGE ? this.#codePage : codePage, octets));
   }
 
   #isVisible(): boolean {

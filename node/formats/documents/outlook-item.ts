@@ -32,6 +32,7 @@ export async function readOutlookItem(storage: Storage, reading: Reading): Promi
     else if (id === RTF) {
       reading.unpack(value.readUInt32LE(4));
       const body = readRtfBody(decompressRtf(value, value.readUInt32LE(4)));
+      if (body.hasGuessedText) reading.unreadable('unsupported');
       if (body.kind === 'html') writeHtml(body.text);
       else reading.writeAside(body.text);
     } else {

@@ -19,6 +19,7 @@ export async function readRtf(bytes: Buffer, reading: Reading): Promise<void> {
   });
   reader.read(bytes);
   if (!reader.isComplete) reading.unreadable('damaged');
+  if (reader.hasGuessedText) reading.unreadable('unsupported');
   for (const object of objects) await attempt(reading, () => readObject(object, reading));
 }
 

@@ -204,6 +204,18 @@ describe('PDF', () => {
   });
 });
 
+describe('RTF', () => {
+  const font = (words: string): string => `{\\fonttbl{\\f0${words} Name;}}\\f0`;
+  for (const declaration of ['\\ansicpg850', '\\pc', '\\pca', font('\\fcharset255'), font('\\cpg852')])
+    it(`reports text that it cannot decode after ${declaration}`, async () => {
+      await assertReads(Buffer.from(`{\\rtf1${declaration} f\\'81r Anna}`), ['Anna'], ['unsupported']);
+      await assertReads(Buffer.from(`{\\rtf1${declaration} f\\u252\\'81r Anna}`), ['für Anna']);
+    });
+
+  it('reads Macintosh text and symbols', () =>
+    assertReads(Buffer.from(`{\\rtf1\\mac f\\'9fr ${font('\\fcharset2')}\\'b7}`), ['für']));
+});
+
 describe('archives', () => {
   it('reads nested files and their names, and hands over an email with its depth', async () => {
     writeFileSync(join(folder, 'mail.txt'), 'MIME-Version: 1.0\r\nSubject: Hello\r\n\r\nText\r\n');

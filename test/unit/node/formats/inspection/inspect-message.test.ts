@@ -135,6 +135,22 @@ const CASES: Record<string, readonly [message: string, ...expected: string[]]> =
   ],
   'winmail.dat under another name': [withFiles(file('ATT0001.bin', tnefOf(ONE, []))), 'attachments 1'],
   'winmail.dat with an OLE object': [withFiles(winmail(writeTnef({ objects: 1 }))), 'body unsupported'],
+  'ASCII in an unknown code page': [
+    withFiles(winmail(writeTnef({ codePage: 850, text: Buffer.from(ONE) }))),
+    'body 1',
+  ],
+  'other text in an unknown code page': [
+    withFiles(winmail(writeTnef({ codePage: 850, text: Buffer.of(0x81) }))),
+    'body unsupported',
+  ],
+  'the code page of UTF-7': [
+    withFiles(winmail(writeTnef({ codePage: 65000, text: Buffer.from(UTF7) }))),
+    'body unsupported',
+  ],
+  'an RTF body in an unknown code page': [
+    withFiles(winmail(writeTnef({ rtf: Buffer.from("{\\rtf1\\ansicpg850 \\'81}") }))),
+    'body unsupported',
+  ],
   'a truncated winmail.dat': [withFiles(winmail(tnefOf(ONE, []).subarray(0, -9))), 'body damaged'],
   'opaque-signed S/MIME': [
     smime(signed(multipart('mixed', text(ONE), file('a.txt', TWO)))),
