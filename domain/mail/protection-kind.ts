@@ -8,6 +8,7 @@ import type { Octets } from '#domain/formats/mime/octets.ts';
 import { bufferOver, findLine, gather, latin1Text, lineRunsOf } from '#domain/formats/mime/text.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { hasArmourMark } from './armour-mark.ts';
 import { isUnencryptedArmour } from './openpgp-structure.ts';
 import type { Technology } from './verdict.ts';
 
@@ -111,7 +112,6 @@ function hasPkcs7Name(entity: MimeEntity): boolean {
   return name.endsWith('.p7m') || name.endsWith('.p7c') || name.endsWith('.p7z');
 }
 
-const ARMOUR = '-----BEGIN PGP ';
 const ENCRYPTED = '-----BEGIN PGP MESSAGE-----';
 const SIGNED = '-----BEGIN PGP SIGNED MESSAGE-----';
 const SIGNATURE = '-----BEGIN PGP SIGNATURE-----';
@@ -125,23 +125,11 @@ function inlineKind(octets: Octets, entity: MimeEntity): ProtectionFound | null 
 }
 
 function findArmour(octets: Octets, entity: MimeEntity): ProtectionFound | null {
-  if (!hasArmourMark(decodedBody(octets, entity))) return null;
+  if (!hasArmourMark(octets, entity)) return null;
   const startsLine = (text: string): boolean =>
     findLine(decodedBody(octets, entity), new RegExp(`(?:^|\\n)${text}`)) !== null;
   if (startsLine(ENCRYPTED)) return { technology: 'openpgp', kind: 'inline-encrypted' };
   return startsLine(SIGNED) ? { technology: 'openpgp', kind: 'inline-signed' } : null;
-}
-
-/** A fast test that rules out OpenPGP armour in most texts. */
-export function hasArmourMark(pieces: Iterable<Uint8Array>): boolean {
-  const { length } = ARMOUR;
-  let seam: Buffer = Buffer.alloc(0);
-  for (const piece of pieces) {
-    seam = Buffer.concat([seam.subarray(-length), piece.subarray(0, length)]);
-    if (seam.includes(ARMOUR) || bufferOver(piece).includes(ARMOUR)) return true;
-    if (piece.length > length) seam = Buffer.from(piece.subarray(-length));
-  }
-  return false;
 }
 
 const WHOLE_OCTETS_MAX = 32 * 1024 * 1024; // The body is read into memory; real cleartext is far smaller.

@@ -4,9 +4,10 @@ import { dispositionOf, fileNameOf, isWinmail } from '#domain/formats/mime/attac
 import { findLine, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody, decodedPrefix } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity } from '#domain/formats/mime/tree.ts';
+import { hasArmourMark } from '#domain/mail/armour-mark.ts';
 import { isActive } from '#domain/mail/disarm-mail.ts';
 import { isUnencryptedArmour } from '#domain/mail/openpgp-structure.ts';
-import { hasArmourMark, protectionOf } from '#domain/mail/protection-kind.ts';
+import { protectionOf } from '#domain/mail/protection-kind.ts';
 import type { LeftClosed } from '#domain/mail/verdict.ts';
 import { cmsTypeOf } from '#node/formats/crypto/cms/cms-type.ts';
 import type { MailContent } from './content.ts';
@@ -89,14 +90,9 @@ function openPgpFile(part: MailContent): ProtectedPart | null {
 }
 
 const ARMOUR_IN_HTML = /(?:^|[\n>])[ \t]*-----BEGIN PGP (SIGNED )?MESSAGE-----/;
-/** Cached, because the whole text is searched. */
-const withoutArmour = new WeakSet<MimeEntity>();
 
 function htmlPart({ octets, entity }: MailContent): ProtectedPart | null {
-  if (withoutArmour.has(entity) || !hasArmourMark(decodedBody(octets, entity))) {
-    withoutArmour.add(entity);
-    return null;
-  }
+  if (!hasArmourMark(octets, entity)) return null;
   const armour = findLine(decodedBody(octets, entity), ARMOUR_IN_HTML);
   return armour && { what: armour[1] ? 'signed' : 'encrypted', form: 'html' };
 }

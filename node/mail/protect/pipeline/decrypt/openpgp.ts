@@ -9,8 +9,8 @@ import { isContentField } from '#domain/formats/mime/split-header.ts';
 import { gather, latin1Text } from '#domain/formats/mime/text.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { stripBidiControls } from '#domain/kernel/text/bidi.ts';
+import { hasArmourMark } from '#domain/mail/armour-mark.ts';
 import { charsetOf } from '#domain/mail/bare-text.ts';
-import { hasArmourMark } from '#domain/mail/protection-kind.ts';
 import type { LayerReport } from '#domain/mail/verdict.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import { isArmoured } from '#node/formats/crypto/openpgp/armour.ts';
@@ -150,7 +150,7 @@ export async function verifyPgpSigned(mail: MailContent, context: UnwrapContext)
 
 /** Handles armour in a text body. The body counts as wholly signed or encrypted only if it contains nothing else. */
 export async function openInlinePgp(mail: MailContent, context: UnwrapContext): Promise<LayerResult | null> {
-  if (!hasArmourMark(decodedBody(mail.octets, mail.entity))) return null;
+  if (!hasArmourMark(mail.octets, mail.entity)) return null;
   const text = gather(decodedBody(mail.octets, mail.entity));
   const { message: _, ...request } = requestOf(text, context);
   const found = await openInline({ ...request, text });
