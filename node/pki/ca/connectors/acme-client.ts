@@ -25,7 +25,7 @@ export class AcmeError extends Error {
   }
 }
 
-/** A response with status 400 or above. */
+/** A response with status 300 or above. */
 export interface Problem {
   readonly status: number;
   /** Without the URN prefix. Empty if the server gives none. */
@@ -86,7 +86,7 @@ export async function openSession(
       const jws = { protected: head, payload: body, signature: signature.toString('base64url') };
       const response = await exchange('POST', url, jws);
       nonce = nonceOf(response);
-      if (response.status < 400) return { ok: true, answer: response };
+      if (response.status < 300) return { ok: true, answer: response };
       const problem = problemOf(response, ports.nowMs());
       if (problem.type !== 'badNonce' || tries === NONCES_TRIED_MAX) return { ok: false, problem };
     }

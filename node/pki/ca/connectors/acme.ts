@@ -87,16 +87,24 @@ const revoke: NonNullable<Connector['revoke']> = async (ports, issuer, { certifi
     let reply = await session.post(session.revokeCert, { ...request, reason: REASON_CODES[reason] });
     if (!reply.ok && reply.problem.type === 'badRevocationReason')
       reply = await session.post(session.revokeCert, request);
+    if (reply.ok && !confirmsRevocation(reply.answer)) throw unreadable();
     if (reply.ok || reply.problem.type === 'alreadyRevoked') return { kind: 'revoked' };
     const { problem } = reply;
     // `unauthorized` concerns only this certificate here.
-    if (problem.status < 500 && problem.status !== 429) return { kind: 'refused', why: problem.why };
+    if (problem.status >= 400 && problem.status < 500 && problem.status !== 429)
+      return { kind: 'refused', why: problem.why };
     throw toAcmeError(problem);
   } catch (error) {
     if (error instanceof AcmeError) return error.answer;
     throw error;
   }
 };
+
+/** A proxy's sign-in or maintenance page, or a problem document, may also come with status 200. */
+const confirmsRevocation = (response: HttpResponse): boolean =>
+  response.status === 200 &&
+  !/^\s*</.test(Buffer.from(response.bytes).toString('utf8')) &&
+  !problemSchema.safeParse(jsonOf(response)).data?.type;
 
 /** Validates the directory URL that the CA publishes. */
 function addressOf(input: string): string | null {
@@ -223,7 +231,7 @@ async function post({ session }: Attempt, url: string, payload: object | null): 
 }
 
 const isServerProblem = ({ status, type }: Problem): boolean =>
-  status >= 500 || status === 429 || SERVER_PROBLEMS.test(type);
+  status < 400 || status >= 500 || status === 429 || SERVER_PROBLEMS.test(type);
 
 function parseOrder({ atMs }: Attempt, response: HttpResponse): Order {
   const parsed = orderSchema.safeParse(jsonOf(response));

@@ -307,6 +307,9 @@ describe('revocation by ACME', () => {
     const revoke = async (): Promise<string | undefined> =>
       (await acme.revoke?.(ports(), issuer, { certificate, reason: 'keyCompromise' }))?.kind;
     for (const [status, kind] of [
+      [200, 'failed'],
+      [202, 'failed'],
+      [302, 'failed'],
       [503, 'failed'],
       [403, 'refused'],
     ] as const) {
