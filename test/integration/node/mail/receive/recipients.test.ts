@@ -10,7 +10,9 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
-import { resultOf } from '#node/mail/receive/recipient-verification.ts';
+import { pino } from 'pino';
+import { recipientVerifier, resultOf } from '#node/mail/receive/recipient-verification.ts';
+import { settingsSchema } from '#node/platform/config/settings.ts';
 import { serveValue } from '#node/platform/ipc/value-socket.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import {
@@ -23,6 +25,30 @@ import { type HopScript, type NextHop, nextHop } from '../../../../support/node/
 
 const asked = (hop: NextHop, address: string): number =>
   hop.lines.filter((line) => line === `RCPT TO:<${address}>`).length;
+
+for (const [what, reply] of Object.entries({
+  'a surplus reply': (line: string) => (line.startsWith('MAIL') ? '250 ok\r\n250 ok\r\n' : undefined),
+  'a reply that RCPT cannot have': (line: string) => (line.startsWith('RCPT') ? '220 ready\r\n' : undefined),
+}))
+  it(`draws no conclusion about a recipient from ${what}`, async (t) => {
+    const hop = await nextHop({
+      on: (line) => reply(line) ?? (line.startsWith('RCPT') ? '550 5.1.1 User unknown\r\n' : undefined),
+    });
+    const send = { routes: [{ domain: '*', host: '127.0.0.1', port: hop.port, tls: 'none' }] };
+    const settings = settingsSchema.parse({
+      node: 'one',
+      hostname: 'gateway.example',
+      data: '/unused',
+      send,
+    });
+    const verifier = recipientVerifier(settings, () => [], pino({ enabled: false }));
+    t.after(() => {
+      verifier.close();
+      return hop.close();
+    });
+    assert.equal(await verifier.verify('nobody@ours.example'), 'unsure');
+    assert.equal(asked(hop, 'nobody@ours.example'), 1);
+  });
 
 describe('a recipient from outside', () => {
   let mailServer: NextHop;
