@@ -166,7 +166,8 @@ export function createRouter(rows: readonly RouteRow[], listener: DestinationSpe
     const name = header?.route;
     const row = name === undefined ? rowOf(address) : namedRoute(rows, name);
     if (row === null && name !== undefined) return unknownRoute(name);
-    const tls = requireTls ? 'verified' : (row?.tls ?? 'opportunistic');
+    const mustVerify = requireTls || (header?.verifiesApprovedRoute && row?.tlsMethod);
+    const tls = mustVerify ? 'verified' : (row?.tls ?? 'opportunistic');
     const spec = row === null ? mxOf(domain, tls) : specOf(row, domain, tls);
     return requireTls ? requiringTls(spec) : spec;
   };

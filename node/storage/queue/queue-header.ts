@@ -31,6 +31,8 @@ export interface QueueHeader {
   readonly route?: string;
   /** Sent regardless of the recipient domain's TLS policy, because it is a TLS report (RFC 8460 §3). */
   readonly ignoresTlsDemands?: boolean;
+  /** The `tls` method has failed for its message, so a route that is approved for that method must have a valid certificate. */
+  readonly verifiesApprovedRoute?: true;
   /** Set by the rules' `tls` method: the message may go only to a server that is authenticated at this level. */
   readonly tls?: { readonly level: VerifiedTlsLevel; readonly requireTls: boolean };
   /** The checks that show its envelope sender to be forged, e.g. `SPF fail`: it is quarantined instead of bounced. */

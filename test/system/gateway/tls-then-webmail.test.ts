@@ -145,8 +145,18 @@ it('puts the message in webmail if the certificate is wrong, and sends the link 
   assert.match(await (await visitor.get(await messagePath(visitor, linkIn({ text })))).text(), /Refund/);
 });
 
-it('verifies the certificate on an approved route, but not for the notification', async () => {
-  const text = await sendTo('approved', /verified TLS failed.*webmail/s);
+it('verifies the certificate on an approved route, also for the notification', async () => {
+  const text = await sendTo('approved', /verified TLS failed.*webmail/s, async () => {
+    const isDeferred = () =>
+      listQueue(stage.gateway.layout).deferred.some(
+        ({ isBoundToTls, lastAnswer }) => !isBoundToTls && /certificate/i.test(lastAnswer),
+      );
+    await until(isDeferred, WAIT_MS, stage.gateway.output);
+    assert.equal(hops.approved.mails.length, 0);
+    hops.approved.script = { tls: ca.server('IP:127.0.0.1') };
+    const run = cli('--config', stage.gateway.settingsFile);
+    await good(run('queue', 'retry', '--domain', domainOf('approved'), '--reason', 'test'));
+  });
   assert.ok(!text.includes(IBAN));
   assert.match(linkIn({ text }), /^\/m\//);
 });

@@ -83,6 +83,7 @@ export async function enqueueMail(
       ...withBounceOptions(queued, mail, outgoing),
       ...(!outgoing.mailbox && routeOf(outgoing.copy)),
       ...(ignoresTlsPolicy(mail, ports) && { ignoresTlsDemands: true }),
+      ...(distrustsServer(mail, ports) && { verifiesApprovedRoute: true }),
       ...(addresses.some((address) => onHold.has(address)) && { onHold: true }),
     };
     const copy: OutgoingCopy = {
@@ -268,7 +269,12 @@ function noticeCopy(
   // What the recipient gets in place of the message, or besides it, leaves by the same route.
   const own = mail.plans.find((plan) => plan.recipient === to)?.copies.find((copy) => copy.deliverTo === to);
   return {
-    header: { ...header, ...reported, ...routeOf(own) },
+    header: {
+      ...header,
+      ...reported,
+      ...routeOf(own),
+      ...(own && distrustsServer(mail, ports) && { verifiesApprovedRoute: true }),
+    },
     pieces,
     ...(isOurs && { writtenBy: 'gateway' }),
   };
@@ -303,6 +309,9 @@ function ignoresTlsPolicy({ header, entity }: ProtectedMail, { settings }: Pipel
   if (header.tlsFailure !== undefined) return settings.tlsFallbackIgnoresPolicy === true;
   return firstValue(entity.header, 'tls-required')?.trim().toLowerCase() === 'no';
 }
+
+const distrustsServer = (mail: ProtectedMail, ports: PipelinePorts): boolean =>
+  mail.header.tlsFailure !== undefined && !ignoresTlsPolicy(mail, ports);
 
 /** Whether a copy is small enough to be stored in another's queue header. The returned copy is readable in either case. */
 function smallCopy(copy: OutgoingCopy): { readonly isSmall: boolean; readonly copy: OutgoingCopy } {
