@@ -283,6 +283,8 @@ const CLOUD_FINDINGS: Partial<typeof FINDINGS> = {
 const WARNINGS: Readonly<Record<SyncPreview['warnings'][number]['kind'], string>> = {
   'dynamic-groups': 'The directory lists no members for these dynamic groups, so rules cannot match them:',
   'hidden-groups': 'The members of these groups are hidden. To use them in rules, grant Member.Read.Hidden:',
+  'other-domains':
+    'These groups have members in other domains, which this directory does not read. Rules may miss those members:',
   'same-name': 'Several groups have each of these names, and rules treat them as one:',
   'unknown-mailboxes': 'These disabled accounts may be shared mailboxes, so their seats stay as they are:',
 };

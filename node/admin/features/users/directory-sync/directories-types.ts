@@ -100,8 +100,9 @@ export interface SyncWarning {
   /**
    * `dynamic-groups`, `hidden-groups`: the directory does not list their members. `same-name`: several groups have this name and
    * are treated as one. `unknown-mailboxes`: disabled accounts that may be shared mailboxes; their seats stay as they are.
+   * `other-domains`: groups with members in a domain that was not read.
    */
-  readonly kind: 'dynamic-groups' | 'hidden-groups' | 'same-name' | 'unknown-mailboxes';
+  readonly kind: 'dynamic-groups' | 'hidden-groups' | 'other-domains' | 'same-name' | 'unknown-mailboxes';
   readonly names: Some<string>;
 }
 

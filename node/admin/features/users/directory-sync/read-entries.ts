@@ -193,11 +193,27 @@ async function readFrom(
     groups: complete.entries,
     certificates: certificates.entries,
     notAsked,
-    warnings: warning(
-      'dynamic-groups',
-      unexpanded.map(({ dn }) => commonName(dn)),
-    ),
+    warnings: [
+      ...warning(
+        'dynamic-groups',
+        unexpanded.map(({ dn }) => commonName(dn)),
+      ),
+      ...warning('other-domains', groupsWithMembersElsewhere(complete.entries, people.entries)),
+    ],
   };
+}
+
+/** Active Directory refers only to child domains, so the referrals do not show whether members are missing. */
+function groupsWithMembersElsewhere(
+  groups: readonly DirectoryEntry[],
+  users: readonly DirectoryEntry[],
+): string[] {
+  const domainKey = (dn: string): string =>
+    /(?:^|,)(dc=[^#]*)/.exec(dn.toLowerCase().replaceAll(' ', ''))?.[1] ?? '';
+  const domains = new Set(['', ...[...users, ...groups].map(({ dn }) => domainKey(dn))]);
+  return groups
+    .filter((group) => textsOf(group, 'member', 'uniquemember').some((dn) => !domains.has(domainKey(dn))))
+    .map(({ dn }) => commonName(dn));
 }
 
 /** Searches the whole domain, because users can be direct or nested members of groups outside their base DN. */

@@ -119,6 +119,17 @@ describe('a company directory', () => {
     await assert.rejects(again, /Enter the user's password/);
   });
 
+  it('names the groups with members in a domain that it does not read', async () => {
+    const member = `member: cn=Ida,dc=child,${LDAP_BASE}`;
+    slapd.add(`dn: cn=Forest,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Forest\n${member}\n`);
+    await directories.set({ settings: settings() }, stage.by('uwe'));
+    const { warnings } = await directories.preview({ name: 'Office' });
+    assert.deepEqual(
+      warnings.map(({ kind, names }) => [kind, names.count]),
+      [['other-domains', 1]],
+    );
+  });
+
   it('changes no user before an operator has previewed the changes', async () => {
     await directories.set({ settings: settings() }, stage.by('uwe'));
     const { people, seats, isStarted } = await directories.preview({ name: 'office' });
