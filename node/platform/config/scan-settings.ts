@@ -26,6 +26,8 @@ const scannerFields = z.strictObject({
   socket: filePath.optional(),
   /** For rspamd's controller. */
   passwordFile: filePath.optional(),
+  /** rspamd's symbols or groups that report a virus, besides those that are recognised anyway. */
+  virusSymbols: z.array(z.string().min(1).max(200)).min(1).max(100).optional(),
   /** A larger message is not sent to this scanner. */
   sizeBytesMax: positive.optional(),
   /** How long the scanner may be silent. */
@@ -68,7 +70,8 @@ const scanner = scannerFields.superRefine((row, context) => {
   if (scannerAddress(row) === null) report('server', TYPES[row.type].expected);
   if (row.socket !== undefined && (row.type !== 'clamd' || row.server !== undefined))
     report('socket', 'only for clamd, instead of server');
-  if (row.passwordFile !== undefined && row.type !== 'rspamd') report('passwordFile', 'only for rspamd');
+  for (const key of ['passwordFile', 'virusSymbols'] as const)
+    if (row[key] !== undefined && row.type !== 'rspamd') report(key, 'only for rspamd');
 });
 
 export const scanSettings = z

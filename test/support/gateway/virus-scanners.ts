@@ -113,7 +113,7 @@ virus_scan.ScanFileTypes TEXT DATA EXECUTABLE ARCHIVE GIF JPEG MSOFFICE
 /** A controller that needs the password, with only the antivirus module and the built-in GTUBE pattern. It makes no DNS queries. */
 export const runRspamd = (
   clamd: Pick<ScannerProgram, 'port'>,
-  { rule = '', sections = '', plugin = 'antivirus' } = {},
+  { rule = '', sections = '', plugin = 'antivirus', scansParts = false } = {},
 ): Promise<ScannerProgram> =>
   run((folder, port) => {
     writeFileSync(`${folder}/domains`, 'org\nexample\n'); // Compiling the public suffix list would take many seconds.
@@ -129,7 +129,7 @@ logging { type = "console"; level = "warning"; }
 actions { reject = 15; add_header = 6; }
 modules { path = "/usr/share/rspamd/plugins/${plugin}.lua"; }
 antivirus {
-  clamav { type = "clamav"; symbol = "CLAM_VIRUS"; servers = "127.0.0.1:${clamd.port}"; scan_mime_parts = false; ${rule} }
+  clamav { type = "clamav"; symbol = "CLAM_VIRUS"; servers = "127.0.0.1:${clamd.port}"; scan_mime_parts = ${scansParts}; ${rule} }
 }
 ${sections}
 worker "controller" { bind_socket = "127.0.0.1:${port}"; count = 1; password = "${RSPAMD_PASSWORD}"; }

@@ -12,6 +12,8 @@ const WEAKNESSES = {
   outdated: 'its signatures are more than three days old; check freshclam',
 };
 
+const OFFICE = 'reports Office files with a password as clean; the gateway itself marks them as unscannable';
+
 export const commands: Commands = {
   'scanners list': command({
     summary: 'List the virus scanners, with their state and results since the last start',
@@ -30,15 +32,17 @@ export const commands: Commands = {
     summary: 'Send each scanner a harmless message and the EICAR test file',
     async run({ api, print }) {
       const tests = await api.scanners.test.mutate();
-      const lines = tests.flatMap(({ name, result, detail, weaknesses }) => {
+      const lines = tests.flatMap(({ name, result, detail, weaknesses, passesEncryptedOffice }) => {
         const texts = {
           detects: `found the test file (${detail})`,
           misses: 'responds, but did not find the test file',
           failed: `no result: ${detail}`,
         };
-        return [texts[result], ...weaknesses.map((one) => WEAKNESSES[one])].map((text) =>
-          printable(`${name}: ${text}`),
-        );
+        return [
+          texts[result],
+          ...weaknesses.map((one) => WEAKNESSES[one]),
+          ...(passesEncryptedOffice ? [OFFICE] : []),
+        ].map((text) => printable(`${name}: ${text}`));
       });
       print(tests, lines.join('\n') || NONE);
       return (

@@ -5,13 +5,20 @@
 import type { UnscannableCause } from '#domain/policy/scan-result.ts';
 
 export type ScanVerdict =
-  /**
-   * `isUnsure`: this scanner also calls files clean that it cannot read. `isUnchecked`: nothing shows that it has looked
-   * for viruses.
-   */
-  | { readonly kind: 'clean'; readonly isUnsure?: true; readonly isUnchecked?: true }
+  | {
+      readonly kind: 'clean';
+      /** This scanner also calls files clean that it cannot read. */
+      readonly isUnsure?: true;
+      /** Nothing shows that it has looked for viruses. */
+      readonly isUnchecked?: true;
+      /** It is not expected to. */
+      readonly isSpamFilter?: true;
+      /** A symbol that does not count as a finding names the EICAR test file. */
+      readonly namesTestFile?: true;
+    }
   | { readonly kind: 'infected'; readonly virus: string }
-  | { readonly kind: 'unscannable'; readonly cause: UnscannableCause }
+  /** `mayHideVirus`: the response would look the same if another file in the message were infected. */
+  | { readonly kind: 'unscannable'; readonly cause: UnscannableCause; readonly mayHideVirus?: true }
   /** The scanner gave no result. */
   | { readonly kind: 'failed'; readonly detail: string };
 
@@ -49,6 +56,8 @@ export interface ScannerStatus {
   /** Why it is down; otherwise empty. */
   readonly problem: string;
   readonly weaknesses: readonly ScannerWeakness[];
+  /** An rspamd that shows no sign of having a virus scanner. */
+  readonly isSpamFilter?: true;
   /** The results since the gateway started. */
   readonly counts: {
     readonly clean: number;
@@ -65,6 +74,8 @@ export interface ScannerTest {
   /** The name that it gave the test file, or the error. */
   readonly detail: string;
   readonly weaknesses: readonly ScannerWeakness[];
+  /** It calls an Office file with a password clean. That is no weakness, because the gateway recognises such files itself. */
+  readonly passesEncryptedOffice?: true;
 }
 
 export interface ScanCalls {

@@ -17,7 +17,9 @@ const RECIPIENTS_MAX = 50;
 /** Any other action, including one that the operator has defined, marks spam. */
 const NEUTRAL_ACTIONS = ['no action', 'greylist', 'soft reject'];
 /** Such as CLAM_VIRUS, mailcow's VIRUS_FOUND, and JUST_EICAR from the module's sample configuration. */
-const ANTIVIRUS_SYMBOL = /(?:^|_)(?:VIRUS|EICAR)(?:_(FAIL|ENCRYPTED|MACRO|FOUND))?$/;
+const ANTIVIRUS_SYMBOL = /(?:^|_)(?:VIRUS|EICAR)(?:_FOUND)?$/;
+/** What rspamd appends to a scanner's symbol for its other results. */
+const RESULT_SUFFIX = /_(?:FAIL|ENCRYPTED|MACRO)$/;
 /** How the module begins the text of results that are not viruses, whatever their symbol is called. */
 const NOT_A_VIRUS =
   /^(?:File is encrypted: |Limits Exceeded: |failed to scan and retransmits|unhandled response)/;
@@ -34,7 +36,7 @@ const resultSchema = z.object({
 export async function scanWithRspamd(
   socket: Socket,
   { body, sizeBytes, envelope }: ScanRequest,
-  { server = '', passwordFile }: Scanner,
+  { server = '', passwordFile, virusSymbols = [] }: Scanner,
 ): Promise<ScanResponse> {
   const url = new URL(server);
   const headers = {
@@ -64,36 +66,39 @@ export async function scanWithRspamd(
   }
   const { data: result } = resultSchema.safeParse(JSON.parse(text));
   if (!result) throw new Error('the response is malformed');
-  return { ...verdictOf(result), ...(!NEUTRAL_ACTIONS.includes(result.action) && { isSpam: true }) };
+  return {
+    ...verdictOf(result, virusSymbols),
+    ...(!NEUTRAL_ACTIONS.includes(result.action) && { isSpam: true }),
+  };
 }
 
-function symbolVerdicts(symbol: string, options: readonly string[]): ScanVerdict[] {
-  const match = ANTIVIRUS_SYMBOL.exec(symbol);
+function symbolVerdicts(symbol: string, options: readonly string[], isVirusSymbol: boolean): ScanVerdict[] {
   const texts = options.length > 0 ? options : [symbol];
   return texts
-    .filter((text) => match !== null || NOT_A_VIRUS.test(text))
+    .filter((text) => isVirusSymbol || NOT_A_VIRUS.test(text) || verdictFor(text).kind === 'unscannable')
     .map((text) => {
       // rspamd reports ClamAV's limits as a failure, but another attempt would end the same way.
       if (text.startsWith('Limits Exceeded')) return { kind: 'unscannable', cause: 'too-large' };
-      if (match?.[1] === 'ENCRYPTED' || text.startsWith('File is encrypted'))
+      if (symbol.endsWith('_ENCRYPTED') || text.startsWith('File is encrypted'))
         return { kind: 'unscannable', cause: 'encrypted' };
-      const isFailure = match?.[1] === 'FAIL' || NOT_A_VIRUS.test(text);
+      const isFailure = symbol.endsWith('_FAIL') || NOT_A_VIRUS.test(text);
       return isFailure ? { kind: 'failed', detail: `${symbol}: ${text}` } : verdictFor(text);
     });
 }
 
-function verdictOf({
-  action,
-  is_skipped,
-  symbols,
-  groups,
-  time_real,
-}: z.infer<typeof resultSchema>): ScanVerdict {
+function verdictOf(
+  { action, is_skipped, symbols, groups, time_real }: z.infer<typeof resultSchema>,
+  virusSymbols: readonly string[],
+): ScanVerdict {
+  const isVirusSymbol = (symbol: string): boolean =>
+    [symbol, symbol.replace(RESULT_SUFFIX, '')].some(
+      (name) => ANTIVIRUS_SYMBOL.test(name) || virusSymbols.includes(name),
+    );
   // The group is listed even if `patterns` has renamed the module's symbol, or a composite has replaced it.
-  const hasResult = 'antivirus' in groups;
+  const hasResult = ['antivirus', ...virusSymbols].some((name) => Object.hasOwn(groups, name));
   const verdicts = Object.entries(symbols)
-    .filter(([symbol]) => hasResult || ANTIVIRUS_SYMBOL.test(symbol))
-    .flatMap(([symbol, { options = [] }]) => symbolVerdicts(symbol, options));
+    .filter(([symbol]) => hasResult || isVirusSymbol(symbol))
+    .flatMap(([symbol, { options = [] }]) => symbolVerdicts(symbol, options, isVirusSymbol(symbol)));
   if (hasResult && verdicts.length === 0) return UNNAMED_FINDING;
   const first = (kind: ScanVerdict['kind']) => verdicts.find((verdict) => verdict.kind === kind);
   const infected = first('infected');
@@ -101,10 +106,17 @@ function verdictOf({
   const failed = first('failed');
   if (failed?.kind === 'failed') throw new Error(failed.detail);
   if (action === 'soft reject') throw new Error('rspamd deferred the message');
-  if (is_skipped) return { kind: 'unscannable', cause: 'skipped' }; // Also after an early verdict, such as GTUBE.
-  return (
-    first('unscannable') ?? { kind: 'clean', ...(time_real > TASK_SECONDS_MAX && { isUnchecked: true }) }
-  );
+  // It also skips checks after an early verdict, such as GTUBE.
+  const unread: ScanVerdict | undefined = is_skipped
+    ? { kind: 'unscannable', cause: 'skipped' }
+    : first('unscannable');
+  if (unread?.kind === 'unscannable') return { ...unread, ...(hasResult && { mayHideVirus: true }) };
+  const namesTestFile = Object.values(symbols).some(({ options = [] }) => /eicar/i.test(options.join()));
+  return {
+    kind: 'clean',
+    ...(time_real > TASK_SECONDS_MAX && { isUnchecked: true }),
+    ...(namesTestFile && { namesTestFile }),
+  };
 }
 
 function envelopeFields({

@@ -21,7 +21,13 @@ import type {
   ScanResponse,
 } from './port.ts';
 import { scanWithRspamd } from './rspamd.ts';
-import { deeplyNestedMessage, eicarMessage, encryptedMessage, harmlessMessage } from './test-messages.ts';
+import {
+  deeplyNestedMessage,
+  eicarMessage,
+  encryptedMessage,
+  encryptedOfficeMessage,
+  harmlessMessage,
+} from './test-messages.ts';
 
 const PROTOCOLS = { clamd: scanWithClamd, icap: scanWithIcap, rspamd: scanWithRspamd } as const;
 const CHECK_INTERVAL_MS = 60_000;
@@ -65,6 +71,8 @@ class MonitoredScanner {
   /** A scanner logs a finding for these, so they are repeated only rarely, or after an outage. */
   readonly #passedAtMs = new Map<ScannerWeakness, number>();
   #state: ScannerStatus['state'] = 'unknown';
+  /** False for rspamd until its settings or a response show that it has a virus scanner. */
+  #isVirusScanner: boolean;
   #problem = '';
   #checkedAtMs = -Infinity;
   #checking: Promise<void> | null = null;
@@ -73,6 +81,11 @@ class MonitoredScanner {
     this.name = scannerName(settings);
     this.#settings = settings;
     this.#connectTls = connectTls;
+    this.#isVirusScanner = settings.type !== 'rspamd' || settings.virusSymbols !== undefined;
+  }
+
+  get #isSpamFilter(): boolean {
+    return !this.#isVirusScanner && this.#weaknesses.has('eicar');
   }
 
   get status(): ScannerStatus {
@@ -84,6 +97,7 @@ class MonitoredScanner {
       state: this.#state,
       problem: this.#problem,
       weaknesses,
+      ...(this.#isSpamFilter && { isSpamFilter: true }),
       counts: this.#counts,
     };
   }
@@ -101,7 +115,12 @@ class MonitoredScanner {
     const isUnsure = PROBES.some(([weakness]) => this.#weaknesses.has(weakness));
     // clamd always scans, if only with the operator's own signatures. The others also run without a virus scanner.
     const isUnchecked = this.#weaknesses.has('eicar') && this.#settings.type !== 'clamd';
-    return { ...response, ...(isUnsure && { isUnsure }), ...(isUnchecked && { isUnchecked }) };
+    return {
+      ...response,
+      ...(isUnsure && { isUnsure }),
+      ...(isUnchecked && { isUnchecked }),
+      ...(this.#isSpamFilter && { isSpamFilter: true }),
+    };
   }
 
   /** Under another symbol, a failure of rspamd's scanner looks like a finding, for which a rule may delete the message. */
@@ -125,15 +144,22 @@ class MonitoredScanner {
     if (state === 'down') return { name, result: 'failed', detail: problem, weaknesses: [] };
     const response = await this.#exchange(eicarMessage());
     if (response.kind === 'failed') return { name, result: 'failed', detail: response.detail, weaknesses };
-    return response.kind === 'infected'
-      ? { name, result: 'detects', detail: response.virus, weaknesses }
-      : { name, result: 'misses', detail: '', weaknesses };
+    if (response.kind !== 'infected') return { name, result: 'misses', detail: '', weaknesses };
+    const office = await this.#exchange(encryptedOfficeMessage());
+    if (office.kind === 'failed') return { name, result: 'failed', detail: office.detail, weaknesses };
+    return {
+      name,
+      result: 'detects',
+      detail: response.virus,
+      weaknesses,
+      ...(office.kind === 'clean' && { passesEncryptedOffice: true }),
+    };
   }
 
   #check(): Promise<void> {
     this.#checking ??= this.#exchange(harmlessMessage()).then(async (response) => {
       if (response.kind === 'failed') this.#record(response.detail);
-      else if ('isUnchecked' in response) this.#record('its checks time out');
+      else if ('isUnchecked' in response && !this.#isSpamFilter) this.#record('its checks time out');
       else this.#record(response.kind === 'clean' ? '' : BLOCKS_HARMLESS);
       if (this.#state === 'up') await this.#findWeaknesses();
       else this.#passedAtMs.clear();
@@ -148,8 +174,10 @@ class MonitoredScanner {
       has ? this.#weaknesses.add(weakness) : this.#weaknesses.delete(weakness);
     for (const [weakness, message] of PROBES) {
       if (performance.now() - (this.#passedAtMs.get(weakness) ?? -Infinity) < PROBE_INTERVAL_MS) continue;
-      const { kind } = await this.#exchange(message());
-      if (kind === 'failed') continue;
+      const response = await this.#exchange(message());
+      const { kind } = response;
+      if (kind === 'failed' || 'isUnchecked' in response) continue;
+      if (kind === 'infected' || 'namesTestFile' in response) this.#isVirusScanner = true;
       note(weakness, kind === 'clean');
       if (kind !== 'clean') this.#passedAtMs.set(weakness, performance.now());
     }

@@ -1,4 +1,5 @@
 /** The messages with which the gateway checks a scanner. None has harmful content. */
+import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { gzipSync } from 'node:zlib';
 import type { ScanRequest } from './port.ts';
@@ -24,6 +25,9 @@ export function encryptedMessage(): ScanRequest {
   zip.writeUInt16LE(comment.length, zip.length - 2);
   return messageWith(Buffer.concat([zip, comment]));
 }
+
+export const encryptedOfficeMessage = (): ScanRequest =>
+  messageWith(readFileSync(new URL('./assets/locked.xls', import.meta.url)));
 
 export function deeplyNestedMessage(): ScanRequest {
   let file = uniqueText();

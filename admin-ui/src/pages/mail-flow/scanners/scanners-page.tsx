@@ -144,11 +144,12 @@ function ScannerStates() {
               ]}
             />
             {test.error && <ErrorNotice error={test.error} />}
-            {test.data?.map(({ name, result, detail, weaknesses }) => (
+            {test.data?.map(({ name, result, detail, weaknesses, passesEncryptedOffice }) => (
               <Notice key={name} tone={weaknesses.length > 0 ? 'warn' : TEST_TONES[result]}>
                 {[
                   t(`scanners.result.${result}`, { name, detail }),
                   ...weaknesses.map((one) => t(`scanners.weakness.${one}`)),
+                  ...(passesEncryptedOffice ? [t('scanners.passesEncryptedOffice')] : []),
                 ].join(' ')}
               </Notice>
             ))}

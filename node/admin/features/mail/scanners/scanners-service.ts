@@ -35,30 +35,32 @@ export function scannersService({ settings, layout, models }: Deps) {
       scanners: await call((client) => client.status()),
       isUsed: [...models.policy.allInForce()].some(({ book }) => usesScan(book.rules)),
     }),
-    /** Sends each scanner a harmless message, two files that it cannot read, and the EICAR test file. */
+    /** Sends each scanner a harmless message, three files that it cannot read, and the EICAR test file. */
     test: (): Promise<readonly ScannerTest[]> => call((client) => client.test()),
   };
 }
 
 export const scannerAlerts =
-  (service: ScannersService): AlertSource =>
+  (service: Pick<ScannersService, 'state'>): AlertSource =>
   async () => {
     const state = await service.state().catch(() => null); // A process that is down has its own alert.
     if (!state) return [];
     const { scanners, isUsed } = state;
     if (isUsed && scanners.length === 0) return [createAlert('red', 'scanner-missing')];
-    return scanners.flatMap(({ name, type, state, problem, weaknesses }) => {
+    return scanners.flatMap(({ name, type, state, problem, weaknesses, isSpamFilter }) => {
       if (state !== 'down') {
         // Every message also goes to a scanner of each other type, which may report what this one cannot read.
         const isCovered = scanners.some(
           (other) => other.type !== type && other.state === 'up' && other.weaknesses.length === 0,
         );
-        // Beside a virus scanner, rspamd may be meant to check only for spam.
-        const missesVirus = weaknesses.includes('eicar') && !(isCovered && type === 'rspamd');
+        const isBesideVirusScanner = isSpamFilter && scanners.some((other) => other.type !== type);
+        const missesVirus = weaknesses.includes('eicar') && !isBesideVirusScanner;
         const passesUnread =
           !isCovered && (weaknesses.includes('encrypted') || weaknesses.includes('limits'));
         return [
-          ...(isUsed && missesVirus ? [createAlert('red', 'scanner-misses-test-file', { name })] : []),
+          ...(isUsed && missesVirus
+            ? [createAlert(isSpamFilter ? 'amber' : 'red', 'scanner-misses-test-file', { name })]
+            : []),
           ...(isUsed && passesUnread ? [createAlert('amber', 'scanner-passes-unread', { name })] : []),
           ...(isUsed && weaknesses.includes('outdated')
             ? [createAlert('amber', 'scanner-outdated', { name })]

@@ -1,8 +1,8 @@
 /** Packs files into messages of a form that every scanner parses in the same way: one multipart, with each file in base64. */
 
 import { encodeBase64 } from '#domain/formats/mime/base64.ts';
-import type { Octets } from '#domain/formats/mime/octets.ts';
-import { asciiBytes } from '#domain/formats/mime/text.ts';
+import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
+import { asciiBytes, bufferOver, gather } from '#domain/formats/mime/text.ts';
 import { type SealedScratch, sealedScratch } from '#node/storage/spool/sealed-scratch.ts';
 
 /** Below the size limits of scanners, even after encoding. A larger file travels alone. */
@@ -11,6 +11,23 @@ const HEADER = asciiBytes(
   'Return-Path: <>\r\nMIME-Version: 1.0\r\nContent-Type: multipart/mixed; boundary=file\r\n\r\n',
 );
 const END = asciiBytes('--file--\r\n');
+const DELIMITER = '--file\r\n';
+
+/** Divides the files of a batch between two batches. Returns none if it has only one file, or is not a batch. */
+export function splitBatch(batch: Octets): Octets[] {
+  if (batch.sizeBytes > 2 * BATCH_BYTES) return [];
+  const bytes = bufferOver(gather(batch.chunks(0, batch.sizeBytes)));
+  if (!bytes.subarray(0, HEADER.length).equals(HEADER)) return [];
+  const files = bytes
+    .toString('latin1', HEADER.length, bytes.length - END.length)
+    .split(DELIMITER)
+    .slice(1);
+  if (files.length < 2) return [];
+  const middle = Math.floor(files.length / 2);
+  return [files.slice(0, middle), files.slice(middle)].map((half) =>
+    octetsOf(gather([HEADER, asciiBytes(DELIMITER + half.join(DELIMITER)), END])),
+  );
+}
 
 export class FileBatches {
   readonly #scratchFolder: string;
@@ -25,7 +42,7 @@ export class FileBatches {
   add(pieces: Iterable<Uint8Array>, sizeBytes: number, isHtml: boolean): void {
     if (sizeBytes === 0) return;
     const header = asciiBytes(
-      `--file\r\nContent-Type: ${isHtml ? 'text/html' : 'application/octet-stream'}\r\n` +
+      `${DELIMITER}Content-Type: ${isHtml ? 'text/html' : 'application/octet-stream'}\r\n` +
         'Content-Disposition: attachment; filename=file\r\nContent-Transfer-Encoding: base64\r\n\r\n',
     );
     if (sizeBytes > this.#bytesLeft) {

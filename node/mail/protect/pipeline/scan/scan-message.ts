@@ -5,6 +5,7 @@ import type { ScanResult } from '#domain/policy/scan-result.ts';
 import { type Scanner, scannerName, sizeLimitOf } from '#node/platform/config/scan-settings.ts';
 import type { ScanClient } from '#node/platform/fetch/scanners/client.ts';
 import { SCAN_PENDING, type ScanEnvelope, type ScanResponse } from '#node/platform/fetch/scanners/port.ts';
+import { splitBatch } from './file-batches.ts';
 import type { ScanItems } from './scan-items.ts';
 
 /** Defers the message (node/mail/protect/workers/fault.ts). */
@@ -31,6 +32,7 @@ export async function scanMessage(
   let result: ScanResult = { scanners: [], ...(unscannable && { unscannable }) };
   let failure: string | null = null;
   let isUnsure = true;
+  let hasVirusScanner = false;
   const checked = new Set<Octets>();
   for (const fallbacks of Map.groupBy(scanners, ({ type }) => type).values())
     for (const message of messages) {
@@ -46,6 +48,7 @@ export async function scanMessage(
         failure ??= `${name}: ${response.detail}`;
         break;
       }
+      if (!('isSpamFilter' in response)) hasVirusScanner = true;
       if (response.kind === 'clean' && !response.isUnsure) isUnsure = false;
       if (response.kind === 'clean' && !response.isUnchecked) checked.add(message);
       result = {
@@ -57,7 +60,8 @@ export async function scanMessage(
       if (response.kind === 'infected') return { ...result, virus: response.virus };
     }
   if (failure !== null) throw new ScanPending(failure);
-  if (!messages.every((message) => checked.has(message))) return { unscannable: 'skipped', ...result };
+  if (hasVirusScanner && !messages.every((message) => checked.has(message)))
+    return { unscannable: 'skipped', ...result };
   return isUnsure && !result.unscannable ? { ...result, isUnsure } : result;
 }
 
@@ -66,14 +70,30 @@ async function firstResult(
   fallbacks: readonly Scanner[],
   message: Octets,
   envelope: ScanEnvelope | undefined,
-  { client, signal }: Omit<ScanPorts, 'scanners'>,
+  ports: Omit<ScanPorts, 'scanners'>,
 ): Promise<{ name: string; response: ScanResponse }> {
   let failed: { name: string; response: ScanResponse } | null = null;
   for (const scanner of fallbacks.filter((item) => message.sizeBytes <= sizeLimitOf(item))) {
     const name = scannerName(scanner);
-    const response = await client.scan(name, message, envelope, signal);
+    const response = await scanWith(name, message, envelope, ports);
     if (response.kind !== 'failed') return { name, response };
     failed ??= { name, response };
   }
   return failed ?? { name: '', response: { kind: 'unscannable', cause: 'too-large' } };
+}
+
+/** Separates the files of a batch for as long as an unscannable one may hide the finding in another. */
+async function scanWith(
+  name: string,
+  message: Octets,
+  envelope: ScanEnvelope | undefined,
+  ports: Omit<ScanPorts, 'scanners'>,
+): Promise<ScanResponse> {
+  const response = await ports.client.scan(name, message, envelope, ports.signal);
+  if (response.kind !== 'unscannable' || !response.mayHideVirus) return response;
+  for (const half of splitBatch(message)) {
+    const partial = await scanWith(name, half, undefined, ports);
+    if (partial.kind === 'infected' || partial.kind === 'failed') return partial;
+  }
+  return response;
 }

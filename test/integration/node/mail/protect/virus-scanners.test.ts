@@ -8,6 +8,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
+import { scannerAlerts } from '#node/admin/features/mail/scanners/scanners-service.ts';
 import { documentProcesses } from '#node/formats/inspection/document-processes.ts';
 import { entityOf } from '#node/mail/protect/pipeline/content/content.ts';
 import { scanItemsOf } from '#node/mail/protect/pipeline/scan/scan-items.ts';
@@ -90,7 +91,11 @@ async function connectTo(t: TestContext, ...rows: object[]) {
     const { scanners: _, ...findings } = await scanMessage(items, envelope, { scanners, client });
     return findings;
   }
-  return { scan, client, check };
+  async function alerts(): Promise<string[]> {
+    const state = async () => ({ scanners: await client.status(), isUsed: true });
+    return (await scannerAlerts({ state })(Date.now())).map(({ severity, code }) => `${severity} ${code}`);
+  }
+  return { scan, client, check, alerts };
 }
 
 /** A server that gives every connection this reply once the request has ended, and hangs up. */
@@ -124,6 +129,7 @@ for (const [name, scanner] of Object.entries(SCANNERS))
       });
       const [tested] = await client.test();
       assert.deepEqual([tested?.result, tested?.weaknesses], ['detects', []]);
+      assert.equal(tested?.passesEncryptedOffice, true);
     });
 
     it('does not call an archive with a password clean', async (t) => {
@@ -369,18 +375,66 @@ describe('only rspamd', () => {
     return { ...SCANNERS.rspamd(), server: `http://127.0.0.1:${program.port}` };
   }
   const harmless = mixed(file('a.txt', 'text'));
+  const infected = mixed(file('a.exe', VIRUS));
+  const UNNAMED = "reported by rspamd's antivirus module";
+  const externalService = (sections = '') => ({
+    plugin: 'external_services',
+    sections: `external_services {
+      engine { type = "icap"; symbol = "ENGINE"; servers = "127.0.0.1:${icap.port}"; scheme = "avscan"; scan_mime_parts = true; }
+    }
+    ${sections}`,
+  });
+  function besideEncrypted(content: string): string {
+    const archive = execFileSync('zip', ['-q', '-P', 'secret', '-', 'cert.pem'], { cwd: bob.folder });
+    return mixed(`${file('a.zip', archive)}--b\r\n${file('a.exe', content)}`);
+  }
 
   for (const [how, options] of Object.entries({
     'a pattern renames it': { rule: 'patterns { OWN = "^Sealgate.Test.Virus"; }' },
     'a composite replaces it': { sections: 'composites { OWN { expression = "CLAM_VIRUS"; score = 1; } }' },
+    'a composite of another group replaces it': {
+      sections: 'composites { OWN { expression = "CLAM_VIRUS"; score = 1; group = "malware"; } }',
+    },
   }))
     it(`reports a finding if ${how}`, async (t) => {
-      const { scan } = await connectTo(t, await configured(t, options));
+      const { scan } = await connectTo(t, await configured(t, { ...options, scansParts: true }));
       assert.deepEqual(await scan(harmless), {});
-      assert.deepEqual(await scan(mixed(file('a.exe', VIRUS))), {
-        virus: "reported by rspamd's antivirus module",
-      });
+      assert.deepEqual(await scan(infected), { virus: UNNAMED });
+      assert.deepEqual(await scan(besideEncrypted('text')), { unscannable: 'encrypted' });
+      assert.deepEqual(await scan(besideEncrypted(VIRUS)), { unscannable: 'encrypted', virus: UNNAMED });
     });
+
+  it('reports a finding of another module once its symbol or group is listed', async (t) => {
+    const row = await configured(t, externalService());
+    const unlisted = await connectTo(t, row);
+    unlisted.check();
+    assert.deepEqual(await unlisted.scan(infected), { unscannable: 'skipped' });
+    assert.ok((await unlisted.alerts()).includes('red scanner-misses-test-file'));
+    for (const [name, virus] of [
+      ['ENGINE', VIRUS_NAME],
+      ['external_services', UNNAMED],
+    ]) {
+      const { scan, check, alerts } = await connectTo(t, { ...row, virusSymbols: [name] });
+      check();
+      assert.deepEqual(await scan(harmless), {});
+      assert.deepEqual(await scan(besideEncrypted('text')), { unscannable: 'encrypted' });
+      assert.equal((await scan(besideEncrypted(VIRUS))).virus, virus);
+      assert.deepEqual(await alerts(), []);
+    }
+  });
+
+  it('reports a listed composite, or its group, that replaces the finding of another module', async (t) => {
+    const sections = 'composites { OWN { expression = "ENGINE"; score = 1; group = "malware"; } }';
+    const row = await configured(t, externalService(sections));
+    for (const [name, virus] of [
+      ['OWN', 'OWN'],
+      ['malware', UNNAMED],
+    ]) {
+      const { scan } = await connectTo(t, { ...row, virusSymbols: [name] });
+      assert.deepEqual(await scan(harmless), {});
+      assert.deepEqual(await scan(infected), { virus });
+    }
+  });
 
   it('gives no result if a composite hides the failure of its scanner', async (t) => {
     const sections = 'composites { OWN { expression = "CLAM_VIRUS_FAIL"; score = 1; } }';
@@ -399,15 +453,21 @@ describe('only rspamd', () => {
     assert.equal((await client.status())[0]?.state, 'down');
   });
 
-  it('does not count as a virus scanner while it misses the test file', async (t) => {
+  it('may check only for spam, unless its settings name a virus symbol', async (t) => {
     const row = await configured(t, { plugin: 'trie' });
     const alone = await connectTo(t, row);
     alone.check();
-    assert.deepEqual(await alone.scan(harmless), { unscannable: 'skipped' });
-    assert.ok((await alone.client.status())[0]?.weaknesses.includes('eicar'));
+    assert.deepEqual(await alone.scan(harmless), { isUnsure: true });
+    assert.ok((await alone.alerts()).includes('amber scanner-misses-test-file'));
     const both = await connectTo(t, row, SCANNERS['clamd by TCP']());
-    both.check();
+    await both.client.test();
     assert.deepEqual(await both.scan(harmless), {});
+    assert.deepEqual(await both.scan(infected), { virus: VIRUS_NAME });
+    assert.deepEqual(await both.alerts(), []);
+    const strict = await connectTo(t, { ...row, virusSymbols: ['CLAM_VIRUS'] });
+    strict.check();
+    assert.deepEqual(await strict.scan(harmless), { unscannable: 'skipped' });
+    assert.ok((await strict.alerts()).includes('red scanner-misses-test-file'));
   });
 
   it('reports spam, and that it then skipped the virus check', async (t) => {
