@@ -284,9 +284,13 @@ async function reset(session: SmtpSession, limits: CommandLimits): Promise<void>
 async function quitAfterBdat(session: SmtpSession, results: readonly DeliveryResult[]): Promise<void> {
   if (session.socket.destroyed) return;
   session.write(['QUIT']);
-  const reply = await nextReply(session, QUIT_WAIT_MS).catch(() => null);
+  const next = (): Promise<string | null> => nextReply(session, QUIT_WAIT_MS).catch(() => null);
+  const reply = await next();
+  // A server may answer QUIT with another code. Distrusting that would repeat the message at every attempt.
+  const isInStep =
+    reply === null || reply.startsWith('221') || (/^(?:2|50[02])/.test(reply) && (await next()) === null);
   session.socket.destroy();
-  if (reply === null || reply.startsWith('221')) return;
+  if (isInStep) return;
   // If every reply is positive, their order does not matter.
   if (!reply.startsWith('2') || results.some(({ outcome }) => outcome !== 'accepted'))
     throw unexpectedReply('QUIT', reply);

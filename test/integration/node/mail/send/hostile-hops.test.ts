@@ -160,6 +160,16 @@ for (const pipelining of [['PIPELINING'], []]) {
     const answering = (verb: string, reply: string): HopScript => ({
       on: (line) => (line.startsWith(verb) ? reply : rejectGone(line)),
     });
+    for (const reply of ['250 bye', '502 5.5.1 not implemented']) {
+      it(`"${reply}" to QUIT does not repeat a binary message`, async () => {
+        const hop = await hopWith({ ehlo, ...answering('QUIT', reply) });
+        send = await runningSend([routeTo(hop.port)]);
+        await send.queue({ recipients, envelope: { body: 'BINARYMIME' } });
+        await empty(send);
+        assert.equal(hop.mails.filter(({ from }) => from).length, 1);
+      });
+    }
+
     const scripts: Record<string, HopScript> = {
       'a second greeting': { greeting: () => '220 hop\r\n220 welcome' },
       'two replies to MAIL': answering('MAIL', '250 ok\r\n250 ok'),
