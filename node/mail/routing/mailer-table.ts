@@ -5,10 +5,9 @@
  * address, and is used only for messages whose rule chose it.
  */
 
-import type { ConnectionOptions } from 'node:tls';
 import { domainToASCII } from 'node:url';
 import type { VerifiedTlsLevel } from '#domain/policy/facts.ts';
-import type { TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import type { SmtpTlsOptions, TlsLevel } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { withoutWildcard } from '#node/platform/config/wildcard-address.ts';
 import { parseNextHop } from '#node/platform/config/written-settings.ts';
@@ -55,7 +54,7 @@ export interface DestinationSpec {
   /** The gateway's credentials for a cloud mail server (node/mail/send/cloud-routes.ts). */
   readonly tenant?: {
     readonly password: string;
-    readonly tlsOptions: () => ConnectionOptions;
+    readonly tlsOptions: SmtpTlsOptions;
     /** The header field to prepend to the message. */
     readonly front: (header: QueueHeader) => Buffer;
   };

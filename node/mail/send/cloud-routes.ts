@@ -9,12 +9,14 @@
 
 import { hash } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
-import type { ConnectionOptions } from 'node:tls';
 import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
 import { type DestinationSpec, domainOf, type RouteOf } from '#node/mail/routing/mailer-table.ts';
-import { MODERN_TLS } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import {
+  MODERN_TLS,
+  type SmtpTlsOptions,
+  smtpTlsOptions,
+} from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
-import { publicTlsOptions } from '#node/platform/fetch/public-cas.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { type CloudFile, type CloudRoute, routeDigest } from '#node/storage/queue/cloud-file.ts';
@@ -55,7 +57,7 @@ const UNKNOWN_ROUTE: Omit<CloudRoute, 'name'> = {
 export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Promise<CloudRoutes> {
   let routes: readonly CloudRoute[] = [];
   const read = sealedFileReader<CloudFile>(path, openBox);
-  const contexts = new Map<string, () => ConnectionOptions>();
+  const contexts = new Map<string, SmtpTlsOptions>();
 
   async function run(): Promise<void> {
     const file = await read();
@@ -92,12 +94,12 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
     return relay ? { route: relay, direction: 'out' } : null;
   }
 
-  function tlsOf(certificate: CloudRoute['identity'], key: string): () => ConnectionOptions {
+  function tlsOf(certificate: CloudRoute['identity'], key: string): SmtpTlsOptions {
     const known = contexts.get(key);
     if (known) return known;
     const extraCas = caFile === null ? [] : [readPemFile(caFile)];
     const clientCertificate = certificate ? { cert: certificate.certificate, key: certificate.key } : {};
-    const result = publicTlsOptions(extraCas, { ...MODERN_TLS, ...clientCertificate });
+    const result = smtpTlsOptions(extraCas, { ...MODERN_TLS, ...clientCertificate });
     contexts.set(key, result);
     return result;
   }

@@ -33,6 +33,9 @@ export const HANDSHAKE_FAILED = 'TLS failed';
 /** A CA certificate matching the TLSA records was just learned, so a new connection can be verified. */
 export const ANCHOR_LEARNED = 'ANCHOR_LEARNED';
 
+/** The handshake broke off after the post-quantum key share, so it may succeed without one. */
+export const LARGE_HELLO_FAILED = 'LARGE_HELLO_FAILED';
+
 /** The next hop is this gateway itself. */
 export const LOOPS_BACK = 'LOOPS_BACK';
 export const LOOP_TEXT =

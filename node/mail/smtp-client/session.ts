@@ -13,7 +13,14 @@ import { type ConnectionOptions, TLSSocket } from 'node:tls';
 import { connectTls } from '#node/platform/fetch/connect-tls.ts';
 import { withoutNodeAdvice } from '#node/platform/fetch/trust-options.ts';
 import { type ReplyReader, replyReader } from './reply-reader.ts';
-import { HANDSHAKE_FAILED, LOOP_TEXT, LOOPS_BACK, SessionError, unexpectedReply } from './session-error.ts';
+import {
+  HANDSHAKE_FAILED,
+  LARGE_HELLO_FAILED,
+  LOOP_TEXT,
+  LOOPS_BACK,
+  SessionError,
+  unexpectedReply,
+} from './session-error.ts';
 import { NO_STARTTLS } from './tls/tls-failure.ts';
 
 /** The parameters for a transaction's commands, each with a leading space or empty. */
@@ -152,13 +159,20 @@ function extensionsIn(reply: string): Extensions {
 
 /** Errors of the network rather than of TLS. */
 const NETWORK_ERRORS = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'ENETDOWN', 'EHOSTDOWN']);
+/** Errors that a firewall can cause, as opposed to those of a certificate. A close or a timeout has no code. */
+const INTERRUPTION = /^(?:|ECONNRESET|EPIPE|EPROTO|ERR_SSL_.*)$/;
+const HYBRID_KEY_SHARE_BYTES = 1216;
 
 function handshake({ socket, hostname, tlsOptions, refusalOf, limits }: SessionOptions): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
+    const bytesBefore = socket.bytesWritten;
     const fail = (fault: SessionError): void => {
       clearTimeout(timer);
+      const isLargeHello = socket.bytesWritten - bytesBefore > HYBRID_KEY_SHARE_BYTES;
       secured?.destroy();
-      reject(fault);
+      if (isLargeHello && INTERRUPTION.test(fault.code))
+        reject(new SessionError(fault.kind, fault.message, null, LARGE_HELLO_FAILED));
+      else reject(fault);
     };
     const timer = setTimeout(
       () => fail(new SessionError('timeout', 'the TLS handshake did not finish in time')),

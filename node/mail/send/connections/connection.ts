@@ -22,6 +22,7 @@ import {
 } from '#node/mail/smtp-client/session.ts';
 import { ANCHOR_LEARNED, LOOPS_BACK, SessionError } from '#node/mail/smtp-client/session-error.ts';
 import {
+  type KeyExchange,
   type PeerAuthentication,
   peerAuthenticationOf,
   type TlsLevel,
@@ -91,6 +92,7 @@ export async function openConnection(
   level: TlsLevel,
   spec: DestinationSpec,
   settings: ConnectionSettings,
+  keyExchange: KeyExchange,
 ): Promise<Connection> {
   const limits = commandLimits(settings.idleTimeoutMs);
   try {
@@ -103,8 +105,8 @@ export async function openConnection(
       tls: TLS_MODE_BY_LEVEL[level],
       limits,
       ...(spec.tenant
-        ? { tlsOptions: { ...spec.tenant.tlsOptions(), rejectUnauthorized: true } }
-        : certificateRules(dialled.requirement, level, settings)),
+        ? { tlsOptions: { ...spec.tenant.tlsOptions(keyExchange), rejectUnauthorized: true } }
+        : certificateRules(dialled.requirement, level, settings, keyExchange)),
     });
     if (spec.requiresTls && session.offered('REQUIRETLS') === null)
       throw new SessionError('tls', 'REQUIRETLS is not offered');
@@ -146,10 +148,11 @@ function certificateRules(
   requirement: TlsRequirement,
   level: TlsLevel,
   settings: ConnectionSettings,
+  keyExchange: KeyExchange,
 ): CertificateRules {
   if (requirement.kind !== 'dane' || requirement.usable.length === 0)
-    return { tlsOptions: settings.tlsOptionsOf(level) };
-  const check = settings.daneChecks(requirement);
+    return { tlsOptions: settings.tlsOptionsOf(level, keyExchange) };
+  const check = settings.daneChecks(requirement, keyExchange);
   return {
     hostname: requirement.host,
     tlsOptions: check.options,

@@ -2,16 +2,19 @@
  * Finds a server of one destination that gets as far as MAIL, and decides when opportunistic TLS falls back to plain text.
  *
  * As in Postfix, a failed handshake defers the message: the server may only be restarting. Plain text is used when the
- * handshake fails again at a later attempt and no other server of the destination is available.
+ * handshake fails again at a later attempt and no other server of the destination is available. A handshake that breaks off
+ * after the post-quantum key share is first repeated without it.
  */
 
+import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { DestinationSpec } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult } from '#node/mail/smtp-client/delivery-result.ts';
 import { DialError, type Dialled, serverOf } from '#node/mail/smtp-client/dial-host.ts';
-import { ANCHOR_LEARNED, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
+import { ANCHOR_LEARNED, LARGE_HELLO_FAILED, LOOPS_BACK } from '#node/mail/smtp-client/session-error.ts';
 import { isAllowedMx } from '#node/mail/smtp-client/tls/sts-policy.ts';
 import { NO_STARTTLS, NOT_IN_POLICY, TLSA_UNUSABLE } from '#node/mail/smtp-client/tls/tls-failure.ts';
 import {
+  type KeyExchange,
   levelFor,
   meetsLevel,
   peerAuthenticationOf,
@@ -31,6 +34,7 @@ const REQUIRED_BY = {
 
 const FAILED_SERVERS_MAX = 10; // Per search: servers that accept TCP but fail at SMTP.
 const HANDSHAKE_MEMORY_MS = 600_000;
+const CLASSIC_MEMORY_MS = DAY_MS; // Finding out again can take a whole timeout.
 
 export type RecordTlsSession = (
   spec: DestinationSpec,
@@ -68,8 +72,12 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
   const { now, connectionSettings } = ports;
   /** Consecutive failed handshakes, by server. */
   const handshakes = new Map<string, { firstMs: number; lastMs: number }>();
+  /** The servers that could be reached only with a classic key exchange, and since when. */
+  const classicServers = new Map<string, number>();
 
   function forgetOld(): void {
+    for (const [server, sinceMs] of classicServers)
+      if (now() - sinceMs > CLASSIC_MEMORY_MS) classicServers.delete(server);
     for (const [server, { lastMs }] of handshakes)
       if (now() - lastMs > HANDSHAKE_MEMORY_MS) handshakes.delete(server);
   }
@@ -82,19 +90,28 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     return now() - firstMs >= ports.waitAfter(1);
   }
 
-  async function open(dialled: Dialled, level: TlsLevel): Promise<Connection | ConnectionError> {
+  async function open(
+    dialled: Dialled,
+    level: TlsLevel,
+    keyExchange: KeyExchange,
+  ): Promise<Connection | ConnectionError> {
     const opening = spec.webmail
       ? openWebmailConnection(dialled, spec.webmail, connectionSettings)
-      : openConnection(dialled, level, spec, connectionSettings);
+      : openConnection(dialled, level, spec, connectionSettings, keyExchange);
     const outcome = await opening.catch((error: unknown) => {
       if (error instanceof ConnectionError) return error;
       throw error;
     });
     const code = outcome instanceof ConnectionError ? outcome.code : '';
     if (code === LOOPS_BACK) throw outcome; // The other servers would only send the message back here.
-    if (code === ANCHOR_LEARNED || level === 'none') return outcome;
+    if (code === ANCHOR_LEARNED || level === 'none' || needsClassicRetry(code, keyExchange)) return outcome;
     ports.noteSession?.(spec, dialled, outcome);
-    if (!(outcome instanceof ConnectionError)) handshakes.delete(serverOf(dialled));
+    const server = serverOf(dialled);
+    if (outcome instanceof ConnectionError) classicServers.delete(server);
+    else {
+      handshakes.delete(server);
+      if (keyExchange === 'classic' && !classicServers.has(server)) classicServers.set(server, now());
+    }
     return outcome;
   }
 
@@ -104,6 +121,8 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     plainTextServers: readonly string[],
   ): Promise<ConnectedServer | { error: DialError; failed: FailedServer[] }> {
     const failed: FailedServer[] = [];
+    let isClassicRetry = false;
+    forgetOld();
     while (failed.length < FAILED_SERVERS_MAX) {
       const options = {
         connectTimeoutMs: connectionSettings.connectTimeoutMs,
@@ -132,10 +151,15 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
       }
       const isOptional = level === 'opportunistic';
       const isPlainText = isOptional && plainTextServers.includes(server);
-      const connection = await open(dialled, isPlainText ? 'none' : level);
+      const keyExchange = isClassicRetry || classicServers.has(server) ? 'classic' : 'hybrid';
+      const connection = await open(dialled, isPlainText ? 'none' : level, keyExchange);
       if (!(connection instanceof ConnectionError))
         return { connection, server, hasOthers: dialled.hasOthers === true };
       if (connection.code === ANCHOR_LEARNED) continue;
+      if (needsClassicRetry(connection.code, keyExchange)) {
+        isClassicRetry = true;
+        continue;
+      }
       const error = spec.requiresTls
         ? requireTlsFailure(connection)
         : requiredByDomain(connection, dialled.requirement);
@@ -176,7 +200,7 @@ export function createConnector(spec: DestinationSpec, ports: ConnectorPorts): C
     },
     get isAtRest() {
       forgetOld();
-      return handshakes.size === 0;
+      return handshakes.size === 0 && classicServers.size === 0;
     },
   };
 }
@@ -187,6 +211,9 @@ interface FailedServer {
   /** Its handshake failed, and nothing requires TLS. */
   readonly mayFallBack: boolean;
 }
+
+const needsClassicRetry = (code: string, keyExchange: KeyExchange): boolean =>
+  code === LARGE_HELLO_FAILED && keyExchange === 'hybrid';
 
 const isTlsFault = ({ isTlsFailure, code }: ConnectionError): boolean => isTlsFailure || code === NO_STARTTLS;
 

@@ -16,7 +16,12 @@ import {
 } from 'node:tls';
 import { LRUCache } from 'lru-cache';
 import { TLSA_MISMATCH } from '#node/mail/smtp-client/tls/tls-failure.ts';
-import { type DaneRequirement, MODERN_TLS } from '#node/mail/smtp-client/tls/tls-requirement.ts';
+import {
+  type DaneRequirement,
+  KEY_EXCHANGE_GROUPS,
+  type KeyExchange,
+  MODERN_TLS,
+} from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import {
   certificateIn,
   DANE_EE,
@@ -38,7 +43,7 @@ export interface DaneCheck {
   verdictOn(socket: TLSSocket): DaneVerdict;
 }
 
-export type DaneChecks = (requirement: DaneRequirement) => DaneCheck;
+export type DaneChecks = (requirement: DaneRequirement, keyExchange?: KeyExchange) => DaneCheck;
 
 export function daneChecks(): DaneChecks {
   /** CA certificates, by the TLSA record that matches them. */
@@ -60,12 +65,13 @@ export function daneChecks(): DaneChecks {
     return learned;
   }
 
-  return ({ usable, names }) => {
+  return ({ usable, names }, keyExchange = 'hybrid') => {
+    const ecdhCurve = KEY_EXCHANGE_GROUPS[keyExchange];
     const caRecords = usable.filter(({ usage }) => usage === DANE_TA);
     const ca = caRecords.flatMap((record) => anchorOf(record)?.toString() ?? []);
     return {
       options: {
-        secureContext: createSecureContext({ ...MODERN_TLS, ca, allowPartialTrustChain: true }),
+        secureContext: createSecureContext({ ...MODERN_TLS, ecdhCurve, ca, allowPartialTrustChain: true }),
         rejectUnauthorized: false, // `verdictOn` decides instead.
         checkServerIdentity: (_host, certificate) => identityFault(names, certificate),
       },

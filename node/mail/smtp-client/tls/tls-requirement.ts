@@ -3,7 +3,7 @@
  * authenticated. Usable DANE records take precedence over MTA-STS (RFC 8461 §2).
  */
 
-import type { ConnectionOptions } from 'node:tls';
+import type { ConnectionOptions, SecureContextOptions } from 'node:tls';
 import type { VerifiedTlsLevel } from '#domain/policy/facts.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -12,22 +12,21 @@ import type { StsPolicy } from './sts-policy.ts';
 import type { Tlsa } from './tlsa.ts';
 
 /**
- * Prefers the post-quantum group, but sends its key share only when the server asks for it. With that share, the
- * ClientHello needs two TCP segments, and some firewalls then drop the connection.
+ * With a post-quantum key share, the ClientHello needs two TCP segments, and some firewalls then drop the connection.
+ * `hybrid` sends that share only when the server asks for it. `classic` is for such a server behind such a firewall.
  */
-const KEY_EXCHANGE_GROUPS = '?X25519MLKEM768:DEFAULT';
+export const KEY_EXCHANGE_GROUPS = {
+  hybrid: '?X25519MLKEM768:DEFAULT',
+  classic: '?X25519:P-256:?X448:P-384:P-521:ffdhe2048:ffdhe3072',
+} as const;
+export type KeyExchange = keyof typeof KEY_EXCHANGE_GROUPS;
 
 /** For opportunistic TLS, any version is better than plain text. Other levels need TLS 1.3, or 1.2 with AEAD. */
-const LEGACY_TLS = {
-  minVersion: 'TLSv1',
-  ciphers: 'DEFAULT:@SECLEVEL=0',
-  ecdhCurve: KEY_EXCHANGE_GROUPS,
-} as const;
+const LEGACY_TLS = { minVersion: 'TLSv1', ciphers: 'DEFAULT:@SECLEVEL=0' } as const;
 export const MODERN_TLS = {
   minVersion: 'TLSv1.2',
   ciphers:
     'TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256:TLS_AES_128_GCM_SHA256:ECDHE+AESGCM:ECDHE+CHACHA20:DHE+AESGCM',
-  ecdhCurve: KEY_EXCHANGE_GROUPS,
 } as const;
 
 export interface DaneRequirement {
@@ -82,7 +81,18 @@ export const meetsLevel = (proof: PeerAuthentication | null, level: VerifiedTlsL
 
 export type TlsLevel = Settings['send']['routes'][number]['tls'];
 
-export type TlsOptionsOf = (level: TlsLevel) => ConnectionOptions;
+export type TlsOptionsOf = (level: TlsLevel, keyExchange?: KeyExchange) => ConnectionOptions;
+
+export type SmtpTlsOptions = (keyExchange: KeyExchange) => ConnectionOptions;
+
+/** Like `publicTlsOptions`, with a context for each key exchange. */
+export function smtpTlsOptions(extraCas: readonly string[], context: SecureContextOptions): SmtpTlsOptions {
+  const options = {
+    hybrid: publicTlsOptions(extraCas, { ...context, ecdhCurve: KEY_EXCHANGE_GROUPS.hybrid }),
+    classic: publicTlsOptions(extraCas, { ...context, ecdhCurve: KEY_EXCHANGE_GROUPS.classic }),
+  };
+  return (keyExchange) => options[keyExchange]();
+}
 
 /**
  * Reuses the TLS options of each level, because creating a context parses all trust anchors. `caFile` has
@@ -90,13 +100,13 @@ export type TlsOptionsOf = (level: TlsLevel) => ConnectionOptions;
  */
 export function tlsLevels(caFile: string | null): TlsOptionsOf {
   const extraCas = caFile === null ? [] : [readPemFile(caFile)];
-  const legacy = publicTlsOptions(extraCas, LEGACY_TLS);
-  const modern = publicTlsOptions(extraCas, MODERN_TLS);
+  const legacy = smtpTlsOptions(extraCas, LEGACY_TLS);
+  const modern = smtpTlsOptions(extraCas, MODERN_TLS);
 
-  return (level) => {
+  return (level, keyExchange = 'hybrid') => {
     if (level === 'none') return {};
     // The certificate is verified for TLS reports, but always accepted.
-    if (level === 'opportunistic') return { ...legacy(), rejectUnauthorized: false };
-    return { ...modern(), rejectUnauthorized: level !== 'mandatory' };
+    if (level === 'opportunistic') return { ...legacy(keyExchange), rejectUnauthorized: false };
+    return { ...modern(keyExchange), rejectUnauthorized: level !== 'mandatory' };
   };
 }

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { createSecureContext } from 'node:tls';
@@ -244,4 +246,35 @@ describe('credentials of a route', () => {
     assert.match(await deferredFor(), /no TLS/);
     assert.ok(!hop.lines.some((line) => line.startsWith('AUTH')));
   });
+});
+
+describe('a post-quantum server behind a firewall that rejects a large ClientHello', () => {
+  const reactions: Record<string, (client: Socket) => void> = {
+    closes: (client) => client.end(),
+    resets: (client) => client.resetAndDestroy(),
+    stalls: () => {},
+  };
+  /** The second ClientHello follows a ChangeCipherSpec record. */
+  const isLargeHello = (bytes: Buffer): boolean => [20, 22].includes(bytes[0]!) && bytes.length > 1220;
+
+  for (const [name, react] of Object.entries(reactions)) {
+    for (const level of ['opportunistic', 'verified'] as const) {
+      it(`${level}: gets the message over TLS at the first attempt if the firewall ${name}`, async (t) => {
+        hop = await nextHop({ tls: ca.server('IP:127.0.0.1', { ecdhCurve: 'X25519MLKEM768/X25519' }) });
+        const firewall = createServer((client) => {
+          const server = connect(hop.port, '127.0.0.1');
+          server.on('error', () => {}).pipe(client);
+          client.on('error', () => {}).on('close', () => server.destroy());
+          client.on('data', (bytes: Buffer) => (isLargeHello(bytes) ? react(client) : server.write(bytes)));
+        });
+        await once(firewall.listen(0, '127.0.0.1'), 'listening');
+        t.after(() => void firewall.close());
+        const route = routeTo((firewall.address() as AddressInfo).port, '*', level);
+        send = await runningSend([route], { tlsCaFile: ca.caFile, idleTimeoutMs: 2500 });
+        await send.queue();
+        assert.match((await tlsOfDelivery()) ?? '', /^TLSv1\.3/);
+        assert.equal(hop.sessions, 2);
+      });
+    }
+  }
 });
