@@ -6,7 +6,10 @@ const DEPTH = 5; // Many providers report a status for each message in a list.
 /** Created, Accepted and No Content. Unlike 200, a server does not send them by default. */
 const EXPLICIT_STATUSES = [201, 202, 204];
 const SUCCESS = /^(?:(?:ok|true|success|accepted|queued|sent)(?![\w=])|ID: ?\w)/i;
-const DOUBT = /err|fail|false|invalid|\bnot?\b/i;
+const DOUBT = /err|fail|false|invalid|\bnot?\b|^(?:success|accepted|queued|sent)\W+0(?![\w-])/i;
+const REJECTION = /insufficient|invalid|reject|blacklist|undeliver/i;
+/** Further fields with an outcome: Infobip's and ASPSMS's. */
+const PROVIDER_FIELDS = ['groupName', 'StatusInfo'];
 
 const isSuccess = (text: string): boolean => SUCCESS.test(text) && !DOUBT.test(text);
 
@@ -15,12 +18,22 @@ export function missingConfirmation(status: number, bytes: Uint8Array): string |
   const error = errorInBody(bytes, DEPTH);
   if (error !== null) return error;
   const text = bodyText(bytes);
-  if (EXPLICIT_STATUSES.includes(status) || text === '' || isSuccess(text)) return null;
   const fields = jsonFields(text, DEPTH);
-  // Status 0 is a success at Vonage, but may be a failure elsewhere.
-  const isVonage = fields.some(([name]) => name === 'message-count');
-  const outcomes = fields.filter(([name]) => OUTCOME_FIELD.test(name)).map(([, value]) => String(value));
-  const isConfirmed =
-    outcomes.length > 0 && outcomes.every((value) => (isVonage ? value === '0' : isSuccess(value)));
+  // Infobip's `status` is an object, which is judged by its `groupName`.
+  const outcomes = fields
+    .filter(([name]) => OUTCOME_FIELD.test(name) || PROVIDER_FIELDS.includes(name))
+    .filter(([, value]) => !(value instanceof Object && 'groupName' in value))
+    .map(([name, value]) => ({ name, value: String(value) }));
+  if (outcomes.some(({ value }) => REJECTION.test(value))) return 'the response reports an error';
+  if (EXPLICIT_STATUSES.includes(status) || text === '' || isSuccess(text)) return null;
+  const hasField = (wanted: string): boolean => fields.some(([name]) => name === wanted);
+  // One provider's code for success may be a failure elsewhere.
+  const confirms = ({ name, value }: { name: string; value: string }): boolean => {
+    if (hasField('message-count')) return value === '0'; // Vonage
+    if (name === 'groupName') return value === 'PENDING' || value === 'DELIVERED'; // Infobip
+    if (name === 'success' && value === '100') return hasField('total_price'); // seven
+    return isSuccess(value);
+  };
+  const isConfirmed = outcomes.length > 0 && outcomes.every(confirms);
   return isConfirmed ? null : 'the response is not recognised';
 }

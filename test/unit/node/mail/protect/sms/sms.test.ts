@@ -94,6 +94,14 @@ it('without successText, counts only a recognised confirmation as sent', async (
     ['failed', 200, 'ERR: 301, No credit left'],
     ['failed', 200, 'success=0'],
     ['failed', 200, '500'],
+    ['failed', 200, 'Sent: 0'],
+    ['failed', 201, '{"Recipients":[{"status":"InsufficientBalance"}]}'],
+    ['sent', 200, '{"messages":[{"status":{"groupId":1,"groupName":"PENDING"}}]}'],
+    ['failed', 200, '{"messages":[{"status":{"groupId":5,"groupName":"REJECTED"}}]}'],
+    ['sent', 200, '{"StatusCode":"1","StatusInfo":"OK"}'],
+    ['failed', 200, '{"StatusCode":"5","StatusInfo":"Not enough credits"}'],
+    ['sent', 200, '{"success":"100","total_price":0.075,"messages":[{"success":true,"error":null}]}'],
+    ['failed', 200, '{"success":"500","total_price":0}'],
     ['failed', 200, '<html>Sign in'],
   ] as const;
   for (const [kind, status, body] of responses) {
