@@ -238,6 +238,11 @@ export class MailboxStore {
     await this.#rows.forget(itemKey(mailbox, name));
   }
 
+  /** Removes deleted and replaced rows from the disk. */
+  compact(): Promise<void> {
+    return this.#rows.compact();
+  }
+
   /** The changes after `number`, in order, with their rows. */
   changes(number: number, limit: number): Promise<Change[]> {
     return this.#rows.changes(number, limit);

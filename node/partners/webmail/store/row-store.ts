@@ -158,6 +158,15 @@ export class RowStore {
     return ((await this.#level.get(`note/${key}`)) as number | undefined) ?? 0;
   }
 
+  /** Removes deleted and replaced rows from the files. Reads and writes can continue meanwhile. */
+  async compact(): Promise<void> {
+    const [first, last] = ['!', '~'];
+    await this.#level.compactRange(first, last);
+    // LevelDB rewrites a table of its lowest level only if a newer one overlaps it.
+    await this.#level.batch().del(first).del(last).write();
+    await this.#level.compactRange(first, last);
+  }
+
   async close(): Promise<void> {
     while (this.#running) await this.#running;
     this.#isClosed = true;

@@ -43,6 +43,21 @@ export async function removeDue(store: MailboxStore, nowMs: number): Promise<voi
   }
 }
 
+/**
+ * A tombstone outlasts the retention period, but the message's sender and subject must not. In a merge, the row without
+ * them wins.
+ */
+export async function purgeMetadata(store: MailboxStore, nowMs: number): Promise<void> {
+  for (const mailbox of await store.mailboxes()) {
+    const expired = (await store.allItems(mailbox)).filter(
+      ({ about, goneAtMs, expiresAtMs }) =>
+        about !== undefined && goneAtMs !== undefined && (expiresAtMs ?? goneAtMs) <= nowMs,
+    );
+    await Promise.all(expired.map(({ about: _, ...row }) => store.mergeItem(mailbox, row)));
+  }
+  await store.compact();
+}
+
 /** Returns the messages whose files are missing. */
 export async function compareFiles(
   store: MailboxStore,
@@ -81,6 +96,7 @@ export function startSweep({ store, nowMs, keepMs, log }: SweepPorts): Sweep {
     comparedAtMs = performance.now();
     lost = await compareFiles(store, now, keepMs());
     if (lost.length > 0) log.error({ mails: lost.length }, 'message files are missing from the disk');
+    await purgeMetadata(store, now);
   }
   const jobs = startJobs(log, [{ name: 'mailbox sweep', intervalMs: EXPIRE_EVERY_MS, run: sweep }]);
   return {

@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { RowsDamaged } from '#node/partners/webmail/store/row-store.ts';
-import { compareFiles, removeDue } from '#node/partners/webmail/store/sweep.ts';
+import { compareFiles, purgeMetadata, removeDue } from '#node/partners/webmail/store/sweep.ts';
 import {
   chosenLock,
   MAILBOX,
@@ -165,4 +165,23 @@ describe('a closed store', () => {
     await store.close();
     await assert.rejects(store.putMailbox(recordOf('b'.repeat(32))), /closed/);
   });
+});
+
+it("an expired message's metadata leaves the disk, and another server does not bring it back", async () => {
+  // No part of these repeats, so compression cannot hide them.
+  const [expired, current] = ['Zq8Xw3Kj7Vb1Ny5Hd9Rf', 'Gm2Tc6Lp0Ju4Ws8Ek3Yx'];
+  const isOnDisk = (text: string): boolean => {
+    const rows = join(place.folder, 'rows');
+    return readdirSync(rows).some((name) => readFileSync(join(rows, name)).includes(text.slice(2, -2)));
+  };
+  await store.putItem(MAILBOX, mailNamed('m.1', { about: expired, expiresAtMs: DAY_MS }), octets('a'));
+  await store.putItem(MAILBOX, mailNamed('m.2', { about: current, expiresAtMs: 9 * DAY_MS }), octets('b'));
+  const replica = (await store.item(MAILBOX, 'm.1'))!;
+  await removeDue(store, 2 * DAY_MS);
+  await purgeMetadata(store, 2 * DAY_MS);
+  await store.mergeItem(MAILBOX, replica);
+  await store.close();
+  assert.deepEqual([isOnDisk(expired), isOnDisk(current)], [false, true]);
+  store = await place.open();
+  assert.deepEqual(await names(), ['m.2']);
 });
