@@ -122,6 +122,7 @@ import { caSettingsOf } from '#node/pki/ca/ca-ports.ts';
 import { certificateAuthority } from '#node/pki/ca/certificate-authority.ts';
 import type { validateClient } from '#node/pki/revocation/client.ts';
 import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { mayDownloadRoots } from '#node/pki/validation/root-download.ts';
 import type { fetchClient } from '#node/platform/fetch/client.ts';
 import type { openJournal } from '#node/storage/trace/journal.ts';
 import type { AccessRules } from './api/access-rules.ts';
@@ -194,7 +195,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
   const scanners = scannersService(deps);
   const rootDeps = {
     ...deps,
-    mayDownload: !settings.tryOut && process.env.SEALGATE_TEST_NO_ROOT_DOWNLOAD === undefined,
+    mayDownload: mayDownloadRoots(settings),
     leads: async () => (await deps.ledger.status()).writable && deps.cluster.leads('public-roots'),
     caughtUp: () => awaitReadModels(deps),
   };

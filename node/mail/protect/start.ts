@@ -53,6 +53,7 @@ import { keysClient, pdfKeysClient } from '#node/pki/keys/client.ts';
 import { validateClient } from '#node/pki/revocation/client.ts';
 import { timeStamps } from '#node/pki/time-stamps/time-stamp-client.ts';
 import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import { publicRootsHost } from '#node/pki/validation/root-download.ts';
 import { watchAuthorities } from '#node/pki/validation/untrusted-authorities.ts';
 import { watchClock } from '#node/platform/clock/clock-watch.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
@@ -225,7 +226,8 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
     process.exit(1); // The supervisor restarts the process; messages stay in the spool.
   });
   const state = pipelineStateWriter(layout);
-  const search = partnerKeySearch({ models, fetch, keys, layout, nowMs, log });
+  const publicHost = (): string | null => publicRootsHost(settings, models);
+  const search = partnerKeySearch({ models, fetch, keys, layout, nowMs, log, publicHost });
   const authorities = shutdown.add(watchAuthorities(layout, nowMs));
   const forgetSigners = async (): Promise<void> =>
     authorities.forget((address, atMs) => models.erasures.covers(address, atMs));

@@ -32,6 +32,7 @@ const NO_SERVICE = /EPROTO|ERR_SSL_|CERT_ALTNAME_INVALID|DEPTH_ZERO_SELF_SIGNED/
 /** The server sent no CA certificate, as carelessly configured web servers do. */
 const NO_CHAIN = 'UNABLE_TO_VERIFY_LEAF_SIGNATURE';
 const NOT_A_KEY = 'the response is not a key';
+const COMPARISON_MS = 2000; // Most catch-all sites have no directory, and must not delay a message.
 const CA_HINT = 'if a proxy or firewall inspects TLS, put its CA in fetch.tlsCaFile';
 /** How web firewalls block a client: AWS WAF also with 202 (challenge) and 405 (CAPTCHA), ModSecurity often with 406. */
 const BLOCKED = [202, 403, 405, 406, 418, 451];
@@ -87,7 +88,10 @@ const noDirectory = (why: string): LookupResult & { kind: 'answered' } => ({
 async function wkdResult(response: ExchangeResult, url: string, request: Request): Promise<WkdResult> {
   if (response.kind !== 'ok') return wkdFailureResult(response, url, request);
   const { status, bytes } = response;
-  if (status === 200) return looksLikeOpenPgp(bytes) ? openPgpFile(bytes) : noDirectory(NOT_A_KEY);
+  if (status === 200) {
+    if (looksLikeOpenPgp(bytes)) return openPgpFile(bytes);
+    return (await isMissingFile(bytes, url, request)) ? NOT_FOUND : noDirectory(NOT_A_KEY);
+  }
   if (status === 404 || status === 410) return NOT_FOUND;
   if (BLOCKED.includes(status)) {
     // Many sites deny paths that start with a dot. A firewall that blocks the gateway blocks the home page too.
@@ -101,6 +105,19 @@ async function wkdResult(response: ExchangeResult, url: string, request: Request
     ? badStatus(response)
     : noDirectory(`status ${status}`);
 }
+
+/** Some static sites serve their home page for every missing file. A real policy file shows that the directory is up. */
+async function isMissingFile(page: Uint8Array, url: string, request: Request): Promise<boolean> {
+  if (!isMarkup(page)) return false;
+  const options = { timeoutMs: COMPARISON_MS };
+  const policy = await request(new URL('../policy', url).href, options);
+  if (policy.kind !== 'ok' || policy.status !== 200 || isMarkup(policy.bytes)) return false;
+  const home = await request(new URL('/', url).href, options);
+  return home.kind === 'ok' && home.status === 200 && Buffer.compare(home.bytes, page) === 0;
+}
+
+const isMarkup = (bytes: Uint8Array): boolean =>
+  /^\s*</.test(Buffer.from(bytes.subarray(0, 1024)).toString());
 
 async function wkdFailureResult(response: FetchFailure, url: string, request: Request): Promise<WkdResult> {
   if (response.isNoName) return NOT_FOUND;

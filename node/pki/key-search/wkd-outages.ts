@@ -8,7 +8,13 @@ import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type LookupRequest, type LookupResult, splitAddress } from './lookup-result.ts';
 import { queryWkd } from './sources.ts';
-import { type HistoryLayout, readWkdHistory, type WkdHistory, writeWkdHistory } from './wkd-history.ts';
+import {
+  type HistoryLayout,
+  REFUSALS_MIN,
+  readWkdHistory,
+  type WkdHistory,
+  writeWkdHistory,
+} from './wkd-history.ts';
 
 const MEMORY_MS = 30 * DAY_MS; // After that the directory may have been discontinued.
 /** Ten domains in a row without a web server are far less likely than a firewall. */
@@ -27,11 +33,13 @@ export interface OutagePorts {
   readonly layout: HistoryLayout;
   readonly nowMs: () => number;
   readonly log: Pick<Log, 'warn'>;
+  /** A web server that the gateway contacts anyway. A new gateway knows no other. */
+  readonly publicHost?: () => string | null;
 }
 
 type WkdLookup = (lookup: LookupRequest) => Promise<LookupResult>;
 
-export function wkdWithOutageDetection({ fetch, layout, nowMs, log }: OutagePorts): WkdLookup {
+export function wkdWithOutageDetection({ fetch, layout, nowMs, log, publicHost }: OutagePorts): WkdLookup {
   const history = readWkdHistory(layout);
   let firewallCheck: Promise<boolean> | null = null;
 
@@ -68,12 +76,15 @@ export function wkdWithOutageDetection({ fetch, layout, nowMs, log }: OutagePort
   /** Connects to the hosts that have responded before, as controls. */
   async function isFirewalled(): Promise<boolean> {
     const controls = recent('responded');
-    for (const host of controls) {
-      const response = await exchange({ ...CONTROL_REQUEST, url: `https://${host}/` });
-      if (response.kind === 'ok' || response.code !== 'ECONNREFUSED') return false;
-      record('refused', host);
+    const publicControl = controls.length < CONTROLS_MIN ? publicHost?.() : null;
+    for (const host of publicControl ? [...controls, publicControl] : controls) {
+      const request = { ...CONTROL_REQUEST, url: `https://${host}/` };
+      // A firewall may make an exception for the public host, so its response does not end a run of refusals.
+      const response = await (host === publicControl ? fetch.exchange(request) : exchange(request));
+      if (response.kind === 'ok') return recent('refused').length === ENTRIES_MAX.refused;
+      if (response.code === 'ECONNREFUSED') record('refused', host);
     }
-    return controls.length >= CONTROLS_MIN || recent('refused').length === ENTRIES_MAX.refused;
+    return recent('refused').length >= REFUSALS_MIN;
   }
 
   return async (lookup) => {

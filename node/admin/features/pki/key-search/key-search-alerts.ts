@@ -3,9 +3,7 @@
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { readWkdHistory } from '#node/pki/key-search/wkd-history.ts';
-
-const REFUSALS_MIN = 3;
+import { REFUSALS_MIN, readWkdHistory } from '#node/pki/key-search/wkd-history.ts';
 
 export function keySearchAlerts({ models, layout }: Pick<ServiceDeps, 'models' | 'layout'>): AlertSource {
   return (nowMs) => {

@@ -29,7 +29,7 @@ const folder = mkdtempSync(join(tmpdir(), 'sealgate-key-search-'));
 after(() => rmSync(folder, { recursive: true }));
 
 /** One server that responds with `answer`, and a frozen clock. */
-function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks') {
+function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks', publicHost: string | null = null) {
   const stage = {
     nowMs: 1_000_000,
     asked: 0,
@@ -50,6 +50,7 @@ function searched(kind: 'vks' | 'wkd' | 'dane' = 'vks') {
       ? { kind: 'ok', validated: true, records: [Uint8Array.of(3, 0, 0, 1)] }
       : { kind: 'failed', detail: 'SERVFAIL' };
   const ports = {
+    publicHost: () => publicHost,
     layout: { wkdHistory: join(mkdtempSync(join(folder, 'gateway-')), 'wkd.json') },
     log: { warn: () => assert.fail('the history was not saved') },
     models: {
@@ -198,11 +199,11 @@ it('an unexpected result is an outage at a Web Key Directory that has served a k
     body(''),
     { ...nothing, status: 401 },
   ]) {
-    const { stage, restart } = searched('wkd');
+    const { stage, restart } = searched('wkd', 'roots.example');
     const lookUp = async (address: string) => (await restart().ask('Server', address, 1000)).kind;
     stage.answer = async () => has('key');
     await lookUp(bob);
-    stage.answer = async () => result;
+    stage.answer = async () => (stage.url === 'https://roots.example/' ? nothing : result);
     assert.equal(await lookUp('ben@partner.example'), 'silent');
     assert.equal(await lookUp('ann@other.example'), 'answered');
     stage.nowMs += 30 * 24 * HOUR;
@@ -221,12 +222,44 @@ it('a closed port is a failure while web servers that used to respond refuse too
     assert.deepEqual([await lookUp(`no-web${n}`), await alerts()], ['answered', 0]);
 });
 
-it('a gateway that has never reached a web server raises an alert, and then fails its lookups', async () => {
-  const { stage, found, alerts } = searched('wkd');
-  stage.answer = async () => REFUSED;
-  for (let n = 1; n <= 11; n++) {
-    const { kind } = await found.ask('Server', `jo@partner${n}.example`, 1000);
-    assert.deepEqual([kind, await alerts()], [n < 10 ? 'answered' : 'silent', n < 3 ? 0 : 1]);
+describe('a closed port, on a gateway that has never reached a web server', () => {
+  const cases = [
+    ['fails at once if the public host refuses too', 'roots.example', REFUSED, 1],
+    ['fails at the second domain without a public host', null, REFUSED, 2],
+    [
+      'fails at the second domain if the public host is silent',
+      'roots.example',
+      { kind: 'timeout', detail: '' },
+      2,
+    ],
+    ['means no key for nine domains if the public host responds', 'roots.example', nothing, 10],
+  ] as const;
+  for (const [name, publicHost, response, firstFailure] of cases) {
+    it(name, async () => {
+      const { stage, found, alerts } = searched('wkd', publicHost);
+      stage.answer = async () => (stage.url === 'https://roots.example/' ? response : REFUSED);
+      for (let n = 1; n <= firstFailure; n++) {
+        const { kind } = await found.ask('Server', `jo@partner${n}.example`, 1000);
+        assert.equal(kind, n < firstFailure ? 'answered' : 'silent');
+      }
+      assert.equal(await alerts(), 1);
+    });
+  }
+});
+
+it('the home page means no key at a directory that serves its policy file, but an error page does not', async () => {
+  for (const [page, kind] of [
+    ['<html>Welcome', 'answered'],
+    ['<html>Database error', 'silent'],
+  ] as const) {
+    const { stage, found } = searched('wkd');
+    stage.answer = async () => has('key');
+    await found.ask('Server', bob, 1000);
+    stage.answer = async () => {
+      if (stage.url.endsWith('/policy')) return body('');
+      return body(stage.url.includes('/hu/') ? page : '<html>Welcome');
+    };
+    assert.equal((await found.ask('Server', 'ben@partner.example', 1000)).kind, kind);
   }
 });
 
@@ -307,7 +340,7 @@ describe('a key in use', () => {
         await found.refresh(fingerprint, [bob]);
         stage.nowMs += 5000;
       }
-      assert.equal(stage.asked, kind === 'wkd' ? 12 : 6); // WKD also tests for a DNS wildcard.
+      assert.equal(stage.asked, kind === 'wkd' ? 18 : 6); // WKD also tests for a policy file and a DNS wildcard.
     }
   });
 
