@@ -4,12 +4,20 @@
 export function isMisspelling(written: string, offered: readonly string[]): boolean {
   if (written.includes('=')) return false; // It belongs to a command that takes a value.
   const word = bareWord(written);
+  if (written.startsWith('[') && joinsCommands(word, offered)) return true;
   return offered.some((expected) => {
     if (/(?::\]|=)$/.test(expected)) return false;
     const command = bareWord(expected);
     if (written.startsWith('#')) return expected.startsWith('#') && isCloseMiss(word, command);
     return written.startsWith('[') ? isCloseMiss(word, command) : isNearMiss(word, command);
   });
+}
+
+/** As in `[secure/urgent]` and `[secure encrypt]`. Only a comma separates commands. */
+function joinsCommands(text: string, offered: readonly string[]): boolean {
+  const isCommand = (word: string): boolean => offered.some((expected) => bareWord(expected) === word);
+  const words = text.replace(FILLERS, '').match(/[^ /;+&|-]+/g) ?? [];
+  return words.length > 0 && words.every(isCommand);
 }
 
 /** Without its brackets, and with umlauts as they are typed on other keyboards. */
@@ -29,8 +37,12 @@ function isNearMiss(word: string, command: string): boolean {
 }
 
 /** Words that senders add to a command, as in `[send secure]`. */
-const FILLERS =
-  /\b(?:send|please|e-?mail|mail|message|bitte|senden|nachricht|graag|verzenden|mailen|bericht)\b/g;
+const FILLER_WORDS = [
+  'send|please|pls|this|and|e-?mail|mail|message|msg|reply|urgent|important|confidential|private|e?phi|pii|hipaa',
+  'bitte|senden|und|nachricht|dringend|wichtig|vertraulich',
+  'graag|verzenden|mailen|bericht|spoed|belangrijk|vertrouwelijk',
+];
+const FILLERS = new RegExp(`\\b(?:${FILLER_WORDS.join('|')})\\b`, 'g');
 const ENDINGS = ['ed', 'ly', 'ion'];
 /** Ordinary words that are close to a command of the templates. */
 const OTHER_WORDS = new Set(['eilig', 'heilig', 'veiling', 'sichel', 'sichter', 'sucher', 'secura']);
@@ -39,7 +51,9 @@ const NEGATION = /^(?:un|on|de|no)/;
 /** Mailing lists and ticket systems also use square brackets and `#`, as in `[SECURITY]`, `[secure-dev]` and `[SECURE-12]`. */
 function isCloseMiss(text: string, command: string): boolean {
   if (text === command) return true;
-  const word = text.replace(FILLERS, '').replace(/^[\p{P} ]+|[\p{P} ]+$/gu, '');
+  const word = text
+    .replace(FILLERS, (filler) => (command.split(/[ -]/).includes(filler) ? filler : ''))
+    .replace(/^[\p{P} ]+|[\p{P} ]+$/gu, '');
   if (command.length < 5) return word === command;
   if (OTHER_WORDS.has(word) || /[-_ #]\d|\d\d/.test(word)) return false;
   if (isWithin(command.length < 7 || NEGATION.test(word) ? 1 : 2, word, command)) return true;

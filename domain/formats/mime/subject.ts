@@ -40,8 +40,8 @@ const UNCLOSED = /[[［]([^[\]［］]{1,200})(?=[[［]|$)/gu;
 const HASHED = /#(\p{L}[\p{L}\p{M}\p{N}_]*)(?:#(?!\p{L}))?/gu;
 /** A word of which one brace is missing or mistyped, as in `{secure` and `[secure}`. */
 const HALF_BRACED = /\{ ?(\p{L}{1,60})|(?<!\p{L})(\p{L}{1,60}) ?\}/gu;
-/** The same for square brackets, as in `[secure` and `(secure]`. */
-const HALF_BRACKETED = /[[［] ?(\p{L}{1,60})(?![\p{L}\p{N}-])|(?<![\p{L}-])(\p{L}{1,60}) ?[\]］]/gu;
+/** The same for square brackets, as in `[secure` and `(secure]`. A Chinese keyboard types them as `【】`. */
+const HALF_BRACKETED = /[[［【] ?(\p{L}{1,60})(?![\p{L}\p{N}-])|(?<![\p{L}-])(\p{L}{1,60}) ?[\]］】]/gu;
 
 const bracketedWord = (text: string): string => `[${commandWord(text)}]`;
 /** `pw:secret` is the word `[pw:]`. */

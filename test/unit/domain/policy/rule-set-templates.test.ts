@@ -61,6 +61,7 @@ describe('the ready-made rule sets', () => {
 
   it('bounce a mistyped command in square brackets, in every language', () => {
     const typos = `[secrue]|[secure|secure]|(secure]|[secrue|[secured]|[securely]|[secure!]|[send secure]|[Secure Mail]|[urgent, scure]
+      |[secure PHI]|[encrypt this]|[secure/encrypt]|[secure encrypt]|[URGENT + SECURE]|[Secure & Confidential]|[sicher und vertraulich]|【secure】
       |[encyrpt]|[incript]|[encrpyted]|[encryption]|［secrue］|[sihcer]|[verschluesseln]|[verschlusselt]|[Verschlüsselung]|[velig]|[versleutel]`;
     for (const typo of typos.split(/\s*\|/))
       for (const subject of [`${typo} Results`, `Re: [list] Results ${typo}`])
@@ -83,7 +84,7 @@ describe('the ready-made rule sets', () => {
   });
 
   it('let the tags of lists and ticket systems pass', () => {
-    const tags = `[secure-dev]|[SECURE-12]|[SEC-4711]|[Ticket#2026]|[#4711]|[Secure Coding]|[secret]|[source]|[server]|[insecure]
+    const tags = `[secure-dev]|[SECURE-12]|[SEC-4711]|[Ticket#2026]|[#4711]|[Secure Coding]|[acme/secure]|[urgent]|[secret]|[source]|[server]|[insecure]
       |[unencrypted]|[decrypt]|[letsencrypt]|[Sicherheit]|[Sicherung]|[Fischer]|[EILIG]|[veiling]|[veiligheid]|[SECURITY|#secure`;
     for (const tag of tags.split(/\s*\|/)) assert.equal(outcome(`${tag} Results`), 'unencrypted', tag);
   });
@@ -98,6 +99,11 @@ describe('the ready-made rule sets', () => {
 });
 
 describe('other rule sets', () => {
+  it('guard a command that is also a filler word', () => {
+    const book = { ...wherePossible, commands: { secure: '[confidential]', mistyped: '~secure' } };
+    assert.equal(outcome('[send confidential]', book), 'mistyped-command');
+  });
+
   it('know only the words that they define', () => {
     const book = { ...wherePossible, commands: { secure: 'secure', mistyped: 'oops' } };
     assert.equal(outcome('{encrypt}', book), 'unencrypted');
