@@ -2,6 +2,8 @@
 import { diffArrays } from 'diff';
 import { stringify } from 'yaml';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
+import type { Action } from '#domain/policy/actions.ts';
+import { lacksConversationRule } from '#domain/policy/conversation-rule.ts';
 import { decides, type Rule } from '#domain/policy/rule.ts';
 import { actionsNamed } from '#domain/policy/rule-actions.ts';
 import { excludes } from '#domain/policy/rule-overlap.ts';
@@ -12,12 +14,12 @@ import { CHANGE_CHARS_MAX, markedField } from '#node/admin/server/api/change-tex
 const DEFINITION_LABELS = { lists: 'List', commands: 'Command', days: 'Days' } as const;
 
 export function describeRuleChange(before: RuleSet, after: RuleSet): string {
-  const known = new Set(weakenedRules(before).map(({ message }) => message));
-  const warnings = weakenedRules(after).filter(({ message }) => !known.has(message));
+  const known = new Set(findWarnings(before));
+  const warnings = findWarnings(after).filter((warning) => !known.has(warning));
   const definitions = changedDefinitions(before, after);
   const lines = [
     ...recipientLines(before.rules, after.rules, definitions),
-    ...warnings.flatMap(({ message }) => markedField(' ', 'Warning', message)),
+    ...warnings.flatMap((warning, index) => markedField(' ', `Warning ${index + 1}`, warning)),
     ...optionLines(before, after),
     ...ruleLines(before.rules, after.rules),
     ...definitions.flatMap(({ label, removed, added }) => [
@@ -32,6 +34,17 @@ export function describeRuleChange(before: RuleSet, after: RuleSet): string {
     ...markedField(' ', 'Incomplete', notice),
     `${text.slice(0, CHANGE_CHARS_MAX).toWellFormed()}…`,
   ].join('\n');
+}
+
+function findWarnings(ruleSet: RuleSet): string[] {
+  const warnings = weakenedRules(ruleSet).map(({ message }) => message);
+  if (lacksConversationRule({ ...ruleSet, rules: ruleSet.rules.filter(decides) }))
+    warnings.push('Replies to protected messages can leave unencrypted');
+  if (ruleSet.conversationOverride !== undefined)
+    warnings.push(
+      `Senders can lift the protection of a conversation with the command '${ruleSet.conversationOverride}'`,
+    );
+  return warnings;
 }
 
 const canonicalText = (value: object): string => Buffer.from(canonicalJson(value)).toString();
@@ -104,9 +117,15 @@ function ruleLines(before: readonly Rule[], after: readonly Rule[]): string[] {
       canonicalText({ ...old, position: 0 }) === canonicalText({ ...current, position: 0 })
     )
       return [];
-    const label = `Rule '${name.replaceAll(':', ' –')}'`; // A label cannot contain a colon.
+    const kind = old && current ? 'Rule' : old ? 'Deleted rule' : 'New rule';
+    const label = `${kind} '${name.replaceAll(':', ' –')}'`; // A label cannot contain a colon.
     return [...markedField('-', label, old), ...markedField('+', label, current)];
   });
+}
+
+function actionText({ do: name, ...options }: Action): string {
+  if (name === 'nothing') return 'deliver unchanged';
+  return Object.keys(options).length > 0 ? `${name} ${inline(options)}` : name;
 }
 
 function ruleFields(rules: readonly Rule[]): Map<string, object> {
@@ -116,9 +135,7 @@ function ruleFields(rules: readonly Rule[]): Map<string, object> {
       {
         condition: conditionText(rule),
         pass: rule.passes.map(({ deliverTo, actions }) => {
-          const steps = actions.map(({ do: name, ...options }) =>
-            Object.keys(options).length > 0 ? `${name} ${inline(options)}` : name,
-          );
+          const steps = actions.map(actionText);
           return `${deliverTo === undefined ? '' : `to ${deliverTo}: `}${steps.join('; ')}`;
         }),
         position: index + 1,

@@ -107,10 +107,10 @@ describe('with four-eyes approval', () => {
   it('each of those requests shows the rules before and after', async () => {
     await awaitReadModels(stage.parts);
     const rows = await approvals.list({ actor: 'operator/pia', acts: ['publish-rules'], seesAll: false });
-    const changes = rows.map(({ about }) => about.change?.match(/^. Rule '\w+'/gm)?.join());
-    const toDraft = "+ Rule 'fourth',- Rule 'third'";
+    const changes = rows.map(({ about }) => about.change?.match(/^. \w+ rule '\w+'/gm)?.join());
+    const toDraft = "+ New rule 'fourth',- Deleted rule 'third'";
     assert.deepEqual(changes.slice(1), [toDraft, toDraft]);
-    assert.match(changes[0] ?? '', /^\+ Rule '(?:first|second)',- Rule 'third'$/);
+    assert.match(changes[0] ?? '', /^\+ New rule '(?:first|second)',- Deleted rule 'third'$/);
   });
 
   it('an approval applies only to the draft that was reviewed', async () => {

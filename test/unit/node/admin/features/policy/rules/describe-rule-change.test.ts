@@ -3,6 +3,7 @@ import { it } from 'node:test';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
 import type { Rule } from '#domain/policy/rule.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
+import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { describeRuleChange } from '#node/admin/features/policy/rules/describe-rule-change.ts';
 
 const COPY: Rule = {
@@ -59,5 +60,29 @@ it('keeps a name on one line, and says if the change is too large', () => {
   assert.match(
     describeRuleChange(withRules(), { ...withRules(COPY), lists }),
     /^ {2}Incomplete.*\n\+ New recipient/,
+  );
+});
+
+it('says that a rule is new or deleted, and that `nothing` delivers the message', () => {
+  const relay: Rule = { ...PLAIN, name: 'Relay', passes: [{ actions: [{ do: 'nothing' }] }] };
+  assert.match(
+    describeRuleChange(withRules(PLAIN), withRules(relay)),
+    /\+ New rule 'Relay'.*Pass: deliver unchanged.*- Deleted rule 'Plain'/s,
+  );
+});
+
+it('warns if conversations lose their protection', () => {
+  const before = ruleSetTemplate('where-possible');
+  const index = before.rules.findIndex(({ name }) => name === 'Protected conversation');
+  const rule = before.rules[index]!;
+  for (const replacement of [[], [{ ...rule, disabled: true }], [{ ...rule, monitor: true }]]) {
+    const after = { ...before, rules: before.rules.toSpliced(index, 1, ...replacement) };
+    assert.match(describeRuleChange(before, after), /^ {2}Warning 1: Replies .* unencrypted/);
+    assert.doesNotMatch(describeRuleChange(after, { ...after, autocrypt: false }), /Warning/);
+  }
+  const commands = { ...before.commands, plain: 'plain' };
+  assert.match(
+    describeRuleChange(before, { ...before, commands, conversationOverride: 'plain' }),
+    /Senders can lift/,
   );
 });
