@@ -218,4 +218,22 @@ describe('a message quarantined by a rule', () => {
     await held('heldlast@partner.example', 'no other rule matches');
     assert.ok(!gateway.delivered.some(({ recipients }) => /heldlast|heldsecret/.test(recipients.join())));
   });
+
+  it('is sent unencrypted under a relaxed rule only after a warning', async () => {
+    const to = 'heldsecret@relaxed.example';
+    const publish = async (rules: RuleSet['rules']): Promise<void> => {
+      const { version } = await gateway.admin.query<{ version: number }>('policy.state');
+      await gateway.admin.change('policy.saveDraft', { book: { ...BOOK, rules }, version });
+      await done('policy', 'publish', '--reason', 'test');
+    };
+    await publish(BOOK.rules.slice(-2));
+    await send(to);
+    const { spoolId } = await held(to, 'recipient-key-missing');
+    await publish(BOOK.rules.slice(-1));
+    const release = ['quarantine', 'release', spoolId, '--reason', 'relaxed'];
+    assert.match((await sealgate(...release)).err, /originally required.*may be sent unencrypted/);
+    await done(...release, '--skip-rule');
+    await gateway.arrival(to);
+    await publish(BOOK.rules);
+  });
 });

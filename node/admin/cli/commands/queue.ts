@@ -175,6 +175,8 @@ function unexpectedOutcome(
 ): string | null {
   if (end === (act === 'sendBack' ? 'bounced' : 'queued')) return null;
   if (end === 'pending') return 'The request is saved, but has not been processed yet. See sealgate trace.';
+  if (end === 'quarantined' && overrideKindOf(rule) === 'firstDecision')
+    return `Still quarantined: ${formatFailure(why)}. With --skip-rule, only the current rules apply, so it may be sent unencrypted.`;
   if (end === 'quarantined' && overrideKindOf(rule))
     return `Still quarantined: ${formatFailure(why)}. Use --skip-rule to override this finding.`;
   if (end === 'quarantined' && rule !== null)

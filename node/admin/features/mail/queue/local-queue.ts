@@ -98,7 +98,8 @@ const EVENTS = {
 /** For an undeliverable message, the queue commands that correspond to the quarantine actions. */
 const QUEUE_ACTION_FOR = { release: 'retry', sendBack: 'giveBack', drop: 'remove' } as const;
 
-const NO_RULE = 'This message was not quarantined by a rule, so there is no rule to bypass.';
+const NO_RULE =
+  'This message was not quarantined by a rule, so there is no rule to skip. Release it normally first.';
 
 const OUTCOME_REFUSALS: Readonly<Record<Exclude<Outcome, 'done'>, [RefusalCode, string]>> = {
   'too-late': ['conflict', 'Too late: the message has just left the queue. See its trace for the result.'],
