@@ -172,6 +172,9 @@ describe('HR always encrypted and still signed', () => {
     await button('Save draft').click();
     await button('Protect conversations').waitFor();
     await accessible(page, 'conversations-missing');
+    await button('Publish').click();
+    await page.getByRole('dialog').getByText('Replies to protected messages can leave unencrypted').waitFor();
+    await button('Cancel').click();
     await button('Protect conversations').click();
     await page.locator('.sg-rule-name b').getByText('Protected conversation').waitFor();
     await page.getByRole('tab', { name: 'Settings' }).click();
@@ -186,5 +189,15 @@ describe('HR always encrypted and still signed', () => {
     await page.setViewportSize({ width: 360, height: 800 });
     await fitsWidth(page, 'conversation-options');
     await readableInDark(page, 'conversation-options');
+  });
+
+  it('does not offer {secure} or its misspellings as the override', async () => {
+    const template = await good(run('policy', 'template', 'where-possible'));
+    const rules = template.replace('commands:', 'commands:\n  plain: plain');
+    await good(run('policy', 'draft', fileWith('rules.yaml', rules)));
+    await page.reload();
+    const options = page.getByLabel('Subject command that lifts the protection').locator('option');
+    await options.getByText('plain').waitFor({ state: 'attached' });
+    assert.deepEqual(await options.allTextContents(), ['None', 'plain']);
   });
 });

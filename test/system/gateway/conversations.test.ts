@@ -153,7 +153,9 @@ it('warns about a rule set without the rule, and adds it', async () => {
   });
   await until(warns, WAIT_MS, () => 'no alert');
   assert.match(await sealgate('policy', 'add-template', 'conversation'), /added 'Protected conversation'/);
-  await sealgate('policy', 'publish', '--reason', 'test');
+  assert.doesNotMatch(await sealgate('policy', 'publish', '--reason', 'test'), /can leave unencrypted/);
+  assert.match(await sealgate('policy', 'rollback', '--reason', 'test'), /can leave unencrypted/);
+  await sealgate('policy', 'rollback', '--reason', 'test');
   await until(
     async () => !(await warns()),
     WAIT_MS,

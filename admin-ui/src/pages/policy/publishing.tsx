@@ -17,6 +17,7 @@ import { toast } from '../../components/toast.tsx';
 import { useForm } from '../../components/use-form.ts';
 import { ComparisonResult, losesProtection, useComparison } from './draft-comparison.tsx';
 import { DraftDiff } from './draft-diff.tsx';
+import { MissingConversationRule } from './editor/conversations.tsx';
 import { usePolicyScope } from './editor/policy-context.ts';
 import { type Draft, NO_RULES } from './editor/use-draft.ts';
 import { RuleChanges } from './rule-changes.tsx';
@@ -203,6 +204,7 @@ function PublishDialog({ state, action: { name, version }, onClose }: DraftDialo
       </Title>
       {draft && <RuleChanges before={published?.book ?? NO_RULES} after={draft.book} />}
       {draft && <RuleSetNotes ruleSet={draft} />}
+      {draft?.lacksConversationRule && <MissingConversationRule draft={null} />}
       <Title order={3} size="h5">
         {t('compare.title')}
       </Title>
@@ -242,6 +244,7 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
             ruleSet && (
               <>
                 <RuleSetNotes ruleSet={ruleSet} />
+                {ruleSet.lacksConversationRule && <MissingConversationRule draft={null} />}
                 <RuleChanges before={published?.book ?? NO_RULES} after={ruleSet.book} />
               </>
             )

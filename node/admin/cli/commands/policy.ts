@@ -1,6 +1,7 @@
 /** `sealgate policy`: the published rules, the draft, and publishing. The API calls a rule set `book`. */
 
 import { CONTENT_TEMPLATES } from '#domain/policy/content-templates.ts';
+import { lacksConversationRule } from '#domain/policy/conversation-rule.ts';
 import { type CoverageGap, coverageGaps, describeGap } from '#domain/policy/coverage.ts';
 import { formatReason, formatResult } from '#domain/policy/reasons.ts';
 import { RULE_SET_TEMPLATES, ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
@@ -48,6 +49,9 @@ async function withVersion(
 
 const formatWarning = ({ path, message }: { path: string; message: string }): string =>
   `!  ${path}: ${printable(message)}`;
+
+const CONVERSATION_WARNING =
+  '!  Replies to protected messages can leave unencrypted. To add the missing rule, run sealgate policy add-template conversation.';
 
 export const commands: Commands = {
   'policy show': command({
@@ -97,6 +101,7 @@ export const commands: Commands = {
         dryRun ? 'valid' : 'saved as draft',
         findings,
         gaps.map(describeGap),
+        book && lacksConversationRule(book) && CONVERSATION_WARNING,
       );
       return true;
     },
@@ -118,6 +123,7 @@ export const commands: Commands = {
         comparison && lossWarnings(comparison).length > 0 && 'To undo this, run sealgate policy rollback.',
         draft?.problems.map(formatWarning),
         draft?.gaps.map(describeGap),
+        draft?.lacksConversationRule && CONVERSATION_WARNING,
       );
     },
   }),
@@ -145,6 +151,7 @@ export const commands: Commands = {
         `the draft takes effect at ${formatTime(fromMs)} UTC`,
         lines,
         draft?.problems.map(formatWarning),
+        draft?.lacksConversationRule && CONVERSATION_WARNING,
       );
     },
   }),
@@ -174,6 +181,7 @@ export const commands: Commands = {
         { undone: true },
         'the previous rules are in effect again',
         published?.problems.map(formatWarning),
+        published?.lacksConversationRule && CONVERSATION_WARNING,
       );
     },
   }),

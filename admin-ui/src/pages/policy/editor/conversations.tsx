@@ -39,10 +39,16 @@ export function MissingConversationRule({ draft }: { draft: Draft | null }) {
   );
 }
 
+/** Neither the command that asks for encryption nor a misspelling (`~secure`) should lift it. */
+const overrideCandidates = (commands: RuleSet['commands']): string[] =>
+  Object.entries(commands)
+    .filter(([name, words]) => name !== 'secure' && ![words].flat().some((word) => word.startsWith('~')))
+    .map(([name]) => name);
+
 export function ConversationOptions({ ruleSet, onChange }: { ruleSet: RuleSet; onChange: Draft['change'] }) {
   const { t } = useTranslation();
   const { commands, lists = {}, conversationExceptions = [], conversationOverride = '' } = ruleSet;
-  const names = new Set(['', ...Object.keys(commands), conversationOverride]);
+  const names = new Set(['', ...overrideCandidates(commands), conversationOverride]);
   return (
     <Card title={t('conversations.title')}>
       <Hint>{t('conversations.text')}</Hint>
