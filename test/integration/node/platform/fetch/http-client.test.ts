@@ -66,7 +66,8 @@ describe('redirects', () => {
   }
 
   it('lead to the key on a key server that has moved', async () => {
-    const target = await serve((response) => response.end('key'));
+    const key = '-----BEGIN PGP PUBLIC KEY BLOCK-----\n\nmDME\n-----END PGP PUBLIC KEY BLOCK-----\n';
+    const target = await serve((response) => response.end(key));
     const { url } = await serve((response, { path }) =>
       response.writeHead(301, { location: target.url + path }).end(),
     );
@@ -75,7 +76,7 @@ describe('redirects', () => {
       { server: url, authority: null },
       { fetch, address: 'bob@partner.test', timeoutMs: 60_000 },
     );
-    assert.equal(answer.kind === 'answered' && String(answer.found.openPgp), 'key');
+    assert.equal(answer.kind === 'answered' && String(answer.found.openPgp), key);
   });
 
   it('303 continues with a GET', async () => {
