@@ -10,7 +10,14 @@ import { type Octets, octetsOf } from '#domain/formats/mime/octets.ts';
 import { decodedBody } from '#domain/formats/mime/transfer.ts';
 import { entitiesOf, type MimeEntity, parseMime } from '#domain/formats/mime/tree.ts';
 
-const REFERENCE_FIELDS = ['in-reply-to', 'references', 'x-forwarded-message-id'];
+const REFERENCE_FIELDS = [
+  'in-reply-to',
+  'references',
+  'x-forwarded-message-id',
+  'x-ms-exchange-parent-message-id',
+];
+/** What programs write for a missing ID. It would tie all their messages together. */
+const PLACEHOLDER_ID = /^<(?:null|nil|none|undefined|false|0)?>$/i;
 /** Of a longer field, the first and the latest count, as when a client trims it. */
 const IDS_MAX = 200;
 /** MS-OXOMSG §2.2.1.3. Each reply or forward appends five bytes. */
@@ -20,6 +27,8 @@ const ATTACHED_BYTES_MAX = 256 * 1024;
 const TOPIC_CHARS_MAX = 1000;
 const TAGS = /\[[^\]]*\]|\{[^}]*\}/g;
 const REPLY_PREFIXES = /^(?:\s*\p{L}{1,6} ?[:：])+/u;
+/** Outlook's prefixes have at most three letters, except in a few languages. `Urgent:` is not one. */
+const OUTLOOK_PREFIX = /^\s*(?:\p{L}{1,3}|antw|doorst|σχετ|ответ) ?[:：]/iu;
 
 /** The keys under which later messages will refer to this one. */
 export function ownKeys(header: Header): string[] {
@@ -35,7 +44,11 @@ export function referencedKeys(octets: Octets, root: MimeEntity): string[] {
   const keys = parentKeys(root.header);
   for (const entity of entitiesOf(root)) {
     const attached = attachedHeader(octets, entity);
-    if (attached) keys.push(...messageIdKeys(attached), ...parentKeys(attached));
+    if (!attached) continue;
+    keys.push(...messageIdKeys(attached), ...parentKeys(attached));
+    // A copy from Sent Items may lack the Message-ID that the mail server assigned.
+    const index = threadIndex(attached);
+    if (index) keys.push(indexKey(index));
   }
   return [...new Set(keys)];
 }
@@ -47,18 +60,21 @@ function parentKeys(header: Header): string[] {
   const index = threadIndex(header);
   if (!index) return ids;
   if (ids.length > 0) return [...ids, indexKey(index)];
-  const isReply = index.length > INDEX_ROOT_BYTES || REPLY_PREFIXES.test(untaggedSubject(header));
+  const isReply = index.length > INDEX_ROOT_BYTES || OUTLOOK_PREFIX.test(untaggedSubject(header));
   return isReply ? [indexKey(index), ...topicKeys(header)] : [];
 }
 
-/** Also accepts IDs that are folded, encoded or written without brackets. */
-function idsIn(header: Header, name: string): string[] {
-  const ids = fieldsNamed(header, name).flatMap(({ value }) => {
-    const text = decodeEncodedWords(value);
-    return text.match(/<[^<>]+>|(?<![^\s,>])[^\s,<>@]+@[^\s,<>]+/g) ?? text.match(/^[^\s<>]+$/) ?? [];
+const idsIn = (header: Header, name: string): string[] =>
+  idKeys(fieldsNamed(header, name).map(({ value }) => value));
+
+/** Also accepts IDs that are folded, encoded, escaped as in HTML or missing a bracket. */
+export function idKeys(values: readonly string[]): string[] {
+  const ids = values.flatMap((value) => {
+    const text = decodeEncodedWords(value).replaceAll('&lt;', '<').replaceAll('&gt;', '>');
+    return text.match(/<[^<>]+>|(?<![^\s,;<>])[^\s,;<>@]+@[^\s,;<>]+/g) ?? text.match(/^[^\s<>]+$/) ?? [];
   });
   if (ids.length > IDS_MAX) ids.splice(1, ids.length - IDS_MAX);
-  return ids.map((id) => `<${id.replace(/[\s<>]/g, '')}>`);
+  return ids.map((id) => `<${id.replace(/[\s<>]/g, '')}>`).filter((id) => !PLACEHOLDER_ID.test(id));
 }
 
 function threadIndex(header: Header): Buffer | null {
@@ -68,7 +84,7 @@ function threadIndex(header: Header): Buffer | null {
   return index.length >= INDEX_ROOT_BYTES ? index : null;
 }
 
-const indexKey = (index: Buffer): string => `index:${index.toString('hex', 0, INDEX_ROOT_BYTES)}`;
+export const indexKey = (index: Buffer): string => `index:${index.toString('hex', 0, INDEX_ROOT_BYTES)}`;
 
 function topicKeys(header: Header): string[] {
   const topic = untaggedSubject(header).replace(REPLY_PREFIXES, '').replace(/\s/g, '');

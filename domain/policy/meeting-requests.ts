@@ -1,7 +1,7 @@
 /**
  * Meeting requests have their own setting, separate from the rules, because few calendars accept them encrypted and
  * some do not accept them signed. The setting only removes protection that a rule would add, never protection that the
- * sender requests with a command.
+ * sender requests with a command or that a conversation already has.
  */
 
 import type { Pass } from './actions.ts';
@@ -37,8 +37,9 @@ export type MeetingForm = (typeof MEETING_FORMS)[number];
 /** Applies the meeting request setting to a pass. */
 export function forMeeting(
   pass: Pass,
-  { isCalendar, commands }: MailFacts,
+  { isCalendar, commands, conversation }: MailFacts,
   form: MeetingForm | undefined,
+  protectsConversations: boolean,
   reasons: Reason[],
 ): Pass {
   if (!isCalendar || form === undefined || form === 'encrypted') return pass;
@@ -47,6 +48,10 @@ export function forMeeting(
   if (actions.length === pass.actions.length) return pass;
   if ([...commands].some((word) => !isKeyCommand(word))) {
     reasons.push(reason('step.meetingCommand'));
+    return pass;
+  }
+  if (conversation && protectsConversations) {
+    reasons.push(reason('step.meetingConversation'));
     return pass;
   }
   reasons.push(reason(`step.meeting.${form}`));

@@ -184,7 +184,13 @@ export function planRecipient(
   sideEffects = sideEffectsOf(chosen.rule, mail, recipient, reasons);
   const copies: Copy[] = [];
   for (const configured of chosen.rule.passes) {
-    const byRule = forMeeting(configured, mail, ruleSet.book.meetingRequests, reasons);
+    const byRule = forMeeting(
+      configured,
+      mail,
+      ruleSet.book.meetingRequests,
+      ruleSet.testsConversation,
+      reasons,
+    );
     const pass = forProtectedReply(byRule, mail, recipient, reasons);
     if (!isRedirected(pass)) {
       const result = performPass(pass, mail, recipient, reasons);

@@ -98,6 +98,7 @@ import { certificateWaits } from './requests/await-certificate.ts';
 import { awaitingOffline } from './requests/await-offline.ts';
 import { pruneConversationsJob } from './requests/conversations.ts';
 import { pastStates } from './requests/past-state.ts';
+import { ReplyOrder } from './requests/reply-order.ts';
 import { useSmallPools } from './small-pools.ts';
 import { smsSender } from './sms/sms.ts';
 import { storeNumber } from './sms/store-number.ts';
@@ -238,11 +239,14 @@ async function connect({ settings, layout, log }: ProcessContext, shutdown: Shut
   const waitMs = settings.protect.lookupWaitMs;
   const finish = systemMailSigner(models, { keys, hostname, scratch: layout.scratch });
   const write = systemMailWriter({ layout, hostname, nowMs, finish });
+  const replyOrder = new ReplyOrder();
+  shutdown.add(cluster.follow((view) => replyOrder.noteCluster(view)));
   return {
     ...{ settings, layout, log, node, hostname, nowMs, models, feed, state },
     ...{ ledger, cluster, keys, pdfKeys, fetch, authority, authorities },
     outbox: shutdown.add(openOutbox({ layout, ledger, onCount: state.facts, log, isErased })),
     conversations: shutdown.add(openMarkStore(layout.conversations, nowMs)),
+    replyOrder,
     sentMessages: shutdown.add(sentMessagesClient(layout)),
     findDeliveries: shutdown.add(deliveriesClient(layout)).find,
     clock: watchClock(layout, log),
@@ -368,7 +372,15 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
     workers: settings.protect.workers,
     perWorkerMax: 8, // Enough to keep both cores busy while others wait for fsync and signatures.
     isSmall: (job) => 'spoolId' in job && isSmallMail(job),
-    onEnter: (job) => ('spoolId' in job ? inFlight.begin(job.spoolId) : () => {}),
+    onEnter(job) {
+      if (!('spoolId' in job)) return () => {};
+      const leave = inFlight.begin(job.spoolId);
+      deps.replyOrder.enter(job.spoolId);
+      return () => {
+        leave();
+        deps.replyOrder.identify(job.spoolId); // In case it was not parsed.
+      };
+    },
   });
   const archive = shutdown.add(
     archiveCalls(() => workerPool({ ...workerOptions, workers: 1, perWorkerMax: 1 })),
@@ -390,7 +402,10 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
         if (report.recipients.some(({ why }) => why === LOOKUP_PENDING) || hasRestoredHolds) splits += 1n;
       },
       isHere: ({ path }) => existsSync(path),
-      onWait: deps.state.mail,
+      onWait(spoolId, reason) {
+        deps.state.mail(spoolId, reason);
+        if (reason === null) deps.replyOrder.remove(spoolId);
+      },
       hold,
     },
     layout.spoolHold,

@@ -21,6 +21,7 @@ import {
 } from '../../support/gateway/webmail-stage.ts';
 import { filledForm } from '../../support/gateway/written-form.ts';
 import { cli } from '../../support/node/admin/cli/cli-run.ts';
+import { compoundFile } from '../../support/node/formats/documents/compound-file.ts';
 
 const SECRET = 'The result was positive';
 const PATIENT = 'patient@client.example';
@@ -87,6 +88,42 @@ it("encrypts replies to and forwards of the sender's own [secure] message, and n
   assert.ok((await send(['Content-Type: message/rfc822'], { body })).isEncrypted);
   const plain = await send([threadIndex(randomBytes(22))], { subject: 'Test' });
   assert.deepEqual([plain.isEncrypted, await isEncrypted(`In-Reply-To: ${plain.id}`)], [false, false]);
+});
+
+it('recognises a protected message in an attached .msg file', async (t) => {
+  await publish(ruleSetTemplate('where-possible')); // A content rule would encrypt whatever it cannot read.
+  t.after(() => publish(TEMPLATE));
+  const fields = [
+    'Content-Type: application/octet-stream; name=Test.msg',
+    'Content-Transfer-Encoding: base64',
+  ];
+  const forward = async (file: Buffer): Promise<boolean> =>
+    (await send(fields, { body: file.toString('base64').replace(/.{76}/g, '$&\r\n') })).isEncrypted;
+  const message = (id: string) => ({ '__substg1.0_1035001F': Buffer.from(id, 'utf16le') });
+  const nested = { '__attach_version1.0_#00000000': { '__substg1.0_3701000D': message(secureId) } };
+  assert.ok(await forward(compoundFile(message(secureId))));
+  assert.ok(await forward(compoundFile(nested)));
+  assert.equal(await forward(compoundFile(message('<lunch@example.org>'))), false);
+  assert.equal(await forward(Buffer.from('A message catalogue')), false);
+});
+
+it('does not let a reply overtake an original that takes longer to decide', async () => {
+  const body = `${'Nothing of note in this line.\r\n'.repeat(3000)}NHS number 943 476 5919`;
+  const headers = 'Content-Type: application/rtf; name=notes.rtf\r\n';
+  const id = await stage.send({ to: [PATIENT], subject: 'Notes', headers, body: `{\\rtf1 ${body}}` });
+  assert.ok(await isEncrypted(`In-Reply-To: ${id}`));
+});
+
+it('protects a reply to a [secure] message that is quarantined', async (t) => {
+  const review: typeof RELAY = {
+    name: 'Review',
+    when: { recipient: 'press@client.example' },
+    passes: [{ actions: [{ do: 'hold' }] }],
+  };
+  await publish({ ...TEMPLATE, rules: [review, ...TEMPLATE.rules] });
+  t.after(() => publish(TEMPLATE));
+  const id = await stage.send({ to: ['press@client.example'], subject: '[secure] Draft' });
+  assert.ok(await isEncrypted(`In-Reply-To: ${id}`));
 });
 
 it('follows the conversation through an unencrypted reply and a colleague', async () => {

@@ -8,6 +8,8 @@ import type { Settings } from '#node/platform/config/settings.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { MarkStore } from '#node/storage/conversations/mark-store.ts';
 import type { ProtectContext } from '../context/context.ts';
+import type { FactsRequest } from '../pipeline/contracts/requests.ts';
+import type { ReplyOrder } from './reply-order.ts';
 
 const VISITOR_ID = /^<\w{26}\.secure-contact@/i;
 const PORTAL_ID = /^<[0-9A-HJKMNP-TV-Z]{26}@(.+)>$/;
@@ -15,6 +17,18 @@ const PORTAL_ID = /^<[0-9A-HJKMNP-TV-Z]{26}@(.+)>$/;
 export interface ConversationPorts extends Pick<ProtectContext, 'models'> {
   readonly settings: Pick<Settings, 'hostname' | 'portal'>;
   readonly conversations: Pick<MarkStore, 'find' | 'add'>;
+  readonly replyOrder?: ReplyOrder;
+}
+
+/** Returns why a message without marks has to be deferred, or null. Mail from outside neither waits nor defers a reply. */
+export async function awaitOriginals(
+  { replyOrder }: ConversationPorts,
+  { spoolId, zone, thread }: FactsRequest,
+): Promise<string | null> {
+  if (!replyOrder || spoolId === undefined || !thread) return null;
+  const isInside = zone === 'inside';
+  replyOrder.identify(spoolId, isInside ? thread.own[0] : undefined);
+  return isInside ? replyOrder.reasonToWait(spoolId, thread.referenced) : null;
 }
 
 export async function findConversation(ports: ConversationPorts, keys: readonly string[]): Promise<Marks> {

@@ -48,7 +48,7 @@ import type { MailboxHandler } from '../webmail/mailbox-requests.ts';
 import type { ChallengeHandler } from './acme-challenges.ts';
 import type { CertificateWaits } from './await-certificate.ts';
 import { contentDrafts, testsContent } from './content-drafts.ts';
-import { type ConversationPorts, findConversation } from './conversations.ts';
+import { awaitOriginals, type ConversationPorts, findConversation } from './conversations.ts';
 import { entitledKeys } from './entitled-keys.ts';
 import type { PastStates } from './past-state.ts';
 import { type PolicyScope, policyScopeOf } from './policy-scope.ts';
@@ -103,6 +103,7 @@ export function createRequestHandler(
     challengeExpected: (mail) => ports.challenges.isExpected(mail),
     challengeResponse: async (mail) => ({ response: await ports.challenges.respond(mail) }),
     facts: async (params) => {
+      const waitReason = await awaitOriginals(ports, params);
       await ports.activateFor?.(params.recipients);
       const facts = await factsOf(ports, params);
       const { referenced = [], own = [] } = params.thread ?? {};
@@ -112,6 +113,8 @@ export function createRequestHandler(
         ports,
         isRedirected ? [...referenced, ...own] : referenced,
       );
+      if (conversationMarks === 0 && waitReason !== null)
+        throw Object.assign(new Error(waitReason), { code: 'unavailable' });
       return conversationMarks === 0 ? facts : { ...facts, conversationMarks };
     },
     markConversation: async ({ keys, marks }) => {

@@ -13,9 +13,9 @@ function parse(text: string) {
   return { octets, entity: parsed.mail };
 }
 
-function isRelated(text: string): boolean {
+function isRelated(text: string, original = ORIGINAL): boolean {
   const { octets, entity } = parse(text);
-  const own = ownKeys(parse(ORIGINAL).entity.header);
+  const own = ownKeys(parse(original).entity.header);
   return referencedKeys(octets, entity).some((key) => own.includes(key));
 }
 
@@ -29,6 +29,11 @@ it('finds the original however a client refers to it', () => {
     "In-Reply-To: <id@a.example> (Ann's message of Monday)",
     'In-Reply-To: <id@a.\n example>',
     'In-Reply-To: =?utf-8?q?=3Cid=40a=2Eexample=3E?=',
+    'In-Reply-To: <\n <id@a.example>',
+    'In-Reply-To: <id@a.example',
+    'In-Reply-To: &lt;id@a.example&gt;',
+    'References: id@a.example; x@b',
+    'X-MS-Exchange-Parent-Message-Id: <id@a.example>',
     'References: <x@b>,<id@a.example><y@b>',
     `References: <root@a.example>${'\n <x@b>'.repeat(500)}`,
     `References:${'\n <x@b>'.repeat(500)} <id@a.example>`,
@@ -41,6 +46,16 @@ it('finds the original however a client refers to it', () => {
 });
 
 it('does not relate messages that only share a subject', () => {
+  assert.ok(!isRelated(`${index(22)}\nSubject: Urgent: Lab results`));
   assert.ok(!isRelated(`${index(22)}\nSubject: Lab results`));
   assert.ok(!isRelated(`${index(27)}\nIn-Reply-To: <x@b>\nSubject: Re: Lab results`));
+});
+
+it('does not relate messages by a placeholder for a missing ID', () => {
+  for (const text of ['References: <null>', 'References: undefined', 'References: < >'])
+    assert.ok(!isRelated(text, text), text);
+});
+
+it('finds an attached message that has no Message-ID by its index', () => {
+  assert.ok(isRelated(`Content-Type: message/rfc822\n\n${index(22)}`, index(22)));
 });

@@ -165,3 +165,14 @@ it('is not published to gateways that would ignore it', () => {
   assert.equal(schemaOfRuleSet(parse([CONVERSATION], { commands: { sms: 'sms=' } })), 8);
   assert.equal(schemaOfRuleSet(parse([RELAY], { conversationExceptions: ['*@bank.example'] })), 8);
 });
+
+it('does not exempt a meeting request in a protected conversation', () => {
+  const meeting = { isCalendar: true };
+  for (const meetingRequests of ['signed', 'untouched'] as const) {
+    const ruleSet = { ...ruleSetTemplate('everything-or-pdf'), meetingRequests };
+    assert.equal(protection(ruleSet, MARK.encrypted, meeting)?.encrypt, 'pdf');
+    assert.equal(protection(ruleSet, 0, meeting)?.encrypt, null);
+    const withoutRule = parse([rule('all', { always: true }, encrypt('pdf'))], { meetingRequests });
+    assert.equal(protection(withoutRule, MARK.encrypted, meeting)?.encrypt, null);
+  }
+});

@@ -22,7 +22,9 @@ export async function classifyWithKeys(
 ): Promise<Classified<PolicySnapshot>> {
   const lookUpUsers = (addresses: readonly string[]): Promise<null> => callMain('people', { addresses });
   const documents: DocumentPort = (request) => callMain('readDocuments', request);
-  const first = await classify(parsed, requestFacts, lookUpUsers, documents);
+  const requestInOrder: typeof requestFacts = (request) =>
+    requestFacts({ ...request, spoolId: parsed.header.spoolId });
+  const first = await classify(parsed, requestInOrder, lookUpUsers, documents);
   const ruleSetFor = (recipient: string): CompiledRuleSet => first.policyOf(recipient).book;
   // Defer before decrypting or searching for keys: many messages may be waiting while a directory is down.
   if (hasUnknownUser(first.mail))

@@ -23,6 +23,7 @@ import { wellFormed } from '../content/content.ts';
 import { filesAndContainers, hasWinmail, unpacked } from '../content/winmail.ts';
 import type { PolicyContext, RequestFacts } from '../contracts/requests.ts';
 import { withSubjectNumber } from '../plan/number-command.ts';
+import { outlookThreadKeys } from './outlook-thread-keys.ts';
 
 /** Queries the directories for these addresses. The next facts response includes the results. */
 export type LookUpUsers = (addresses: readonly string[]) => Promise<unknown>;
@@ -52,7 +53,10 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
     ...(header.session.cloud && { cloud: header.session.cloud }),
     receivedAtMs: header.session.receivedAtMs,
     thread: {
-      referenced: referencedKeys(inspected.octets, inspected.entity),
+      referenced: [
+        ...referencedKeys(inspected.octets, inspected.entity),
+        ...(header.session.zone === 'inside' ? outlookThreadKeys(inspected.octets, inspected.entity) : []),
+      ],
       own: messageIdKeys(entity.header),
     },
   };

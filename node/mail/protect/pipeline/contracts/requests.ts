@@ -159,6 +159,8 @@ export interface FactsRequest {
   readonly cloud?: CloudOrigin;
   readonly receivedAtMs: number;
   readonly recipients: readonly string[];
+  /** Set if the message is about to be decided, and so may have to wait for the one that it replies to. */
+  readonly spoolId?: string;
   /** The thread keys of the messages that it refers to, and its own, which count if it was redirected. */
   readonly thread?: { readonly referenced: readonly string[]; readonly own: readonly string[] };
   /** The methods that the rule allows, for recipients whose own key is of another kind. */

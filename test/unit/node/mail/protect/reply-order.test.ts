@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { ReplyOrder } from '#node/mail/protect/requests/reply-order.ts';
+import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
+import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+
+const original = newSpoolId('gw', 1, 1000);
+const reply = newSpoolId('gw', 1, 2000);
+
+it('defers a reply until its original leaves the spool, even if the reply is parsed first', async () => {
+  const order = new ReplyOrder();
+  order.enter(original);
+  order.enter(reply);
+  order.identify(reply, '<reply@a>');
+  const reason = order.reasonToWait(reply, ['<original@a>']);
+  order.identify(original, '<original@a>');
+  assert.match((await reason) ?? '', /earlier message/);
+  assert.equal(await order.reasonToWait(reply, ['<other@a>']), null);
+  assert.equal(await order.reasonToWait(original, ['<reply@a>']), null);
+  order.remove(original);
+  assert.equal(await order.reasonToWait(reply, ['<original@a>']), null);
+});
+
+it('does not order the parts of a message that refers to itself', async () => {
+  const order = new ReplyOrder();
+  for (const spoolId of [original, reply]) {
+    order.enter(spoolId);
+    order.identify(spoolId, '<ticket@a>');
+  }
+  assert.equal(await order.reasonToWait(reply, ['<ticket@a>']), null);
+});
+
+it('waits only briefly for other gateways and for a message that is never parsed', async () => {
+  let nowMs = 0;
+  const order = new ReplyOrder(() => nowMs);
+  const members = [{ node: 'other', role: 'gateway', alive: true } as ClusterMember];
+  order.noteCluster({ self: 'gw', quorum: true, members });
+  order.enter(original);
+  assert.match((await order.reasonToWait(reply, ['<original@a>'])) ?? '', /catching up/);
+  assert.equal(await order.reasonToWait(reply, []), null);
+  nowMs = 5000;
+  for (const quorum of [true, false]) {
+    order.noteCluster({ self: 'gw', quorum, members });
+    assert.equal(await order.reasonToWait(reply, ['<original@a>']), null);
+  }
+  order.noteCluster({ self: 'gw', quorum: true, members });
+  assert.match((await order.reasonToWait(reply, ['<original@a>'])) ?? '', /catching up/);
+});
