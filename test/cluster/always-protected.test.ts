@@ -1,6 +1,6 @@
 /**
- * Seeded sequences of everyday events on a real pair, compared with a model of what must be protected. GnuPG makes the keys and
- * qpdf opens the PDFs. SEALGATE_SEED chooses the sequence, and SEALGATE_ROUNDS its length.
+ * Seeded sequences of everyday events on a real pair, compared with a model of what must be protected. GnuPG and OpenSSL make the
+ * keys, and qpdf opens the PDFs. SEALGATE_SEED chooses the sequence, and SEALGATE_ROUNDS its length.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, statSync } from 'node:fs';
@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import { seededRandom } from '../support/fault/seeded-random.ts';
 import { gnupgPartner } from '../support/gateway/gnupg-partner.ts';
+import { opensslPartner } from '../support/gateway/openssl.ts';
 import { partsOf, pdfPartner } from '../support/gateway/pdf-partner.ts';
 import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { ALICE, type HandoverPair, handoverPair, PASS_EVERYTHING, readableText } from './handover-pair.ts';
@@ -98,14 +99,36 @@ async function send(to: string[], subject: string, parent?: Sent, headers = '') 
   return `${message.secret} "${subject}" to ${to}`;
 }
 
-async function newPartner(lifetimeS: number) {
+function openPgpKey(address: string): Buffer {
+  gnupg.run(['--quick-generate-key', address, 'future-default', 'default', 'never']);
+  keys.set(address, Number.POSITIVE_INFINITY);
+  return gnupg.run(['--armor', '--export', address]);
+}
+
+/** Only `openssl ca` sets an expiry to the second. */
+function shortLivedCertificate(address: string): Buffer {
+  const { file, run, remove } = opensslPartner(address);
+  file('index', '');
+  file(
+    'ca',
+    '[mail]\ndatabase=index\nserial=serial\nnew_certs_dir=.\npolicy=names\n[names]\ncommonName=supplied\n',
+  );
+  run('req -new -key key.pem -config config -out request'.split(' '));
+  const expiresAtMs = (Math.floor(Date.now() / 1000) + KEY_LIFETIME_S) * 1000;
+  const end = new Date(expiresAtMs).toISOString().replace(/[-:T]|\.000/g, '');
+  const options =
+    '-selfsign -keyfile key.pem -in request -extfile config -extensions mail -md sha256 -rand_serial';
+  const certificate = run(`ca -batch -notext -config ca -name mail ${options} -enddate ${end}`.split(' '));
+  remove();
+  keys.set(address, expiresAtMs);
+  return certificate;
+}
+
+async function newPartner(makeKey: (address: string) => Buffer) {
   const address = `partner-${keys.size}@${OUTSIDE}`;
-  keys.set(address, Date.now() + (lifetimeS - 1) * 1000);
-  gnupg.run(['--quick-generate-key', address, 'future-default', 'default', `seconds=${lifetimeS}`]);
-  const expiredAtMs = Date.now() + (lifetimeS + 1) * 1000;
-  const id = await pair.importKey(gnupg.run(['--armor', '--export', address]));
+  const id = await pair.importKey(makeKey(address));
   await pair.synchronise();
-  return { address, id, expiredAtMs };
+  return { address, id };
 }
 
 const STEPS = {
@@ -141,7 +164,7 @@ const STEPS = {
     return rules;
   },
   async revokeKey() {
-    const { address, id } = await newPartner(86_400);
+    const { address, id } = await newPartner(openPgpKey);
     const message = await send([address], pick(['Results', '[secure] Results']));
     await pair.change('certificates.revoke', { id, why: 'keyCompromise' });
     keys.set(address, 0);
@@ -149,9 +172,9 @@ const STEPS = {
     return message;
   },
   async expireKey() {
-    const { address, expiredAtMs } = await newPartner(KEY_LIFETIME_S);
+    const { address } = await newPartner(shortLivedCertificate);
     const message = await send([address], pick(['Results', '[secure] Results']));
-    await pair.eventually(() => Date.now() > expiredAtMs, 'the key is still valid');
+    await pair.eventually(() => Date.now() > keys.get(address)! + 1000, 'the key is still valid');
     return message;
   },
   async resetPassword() {
