@@ -196,6 +196,7 @@ const resultSchema = z.object({
     )
     .optional(),
   files: z.array(z.instanceof(Uint8Array)).optional(),
+  threadKeys: z.array(z.string()).optional(),
   text: z.string().optional(),
   types: z
     .array(z.string().regex(/^[\w.+-]{1,30}\/[\w.+-]{1,100}$/))
@@ -208,7 +209,8 @@ const resultSchema = z.object({
 function validResult(message: unknown, { task }: DocumentRequest): DocumentResult | null {
   const { data } = resultSchema.safeParse(message);
   if (!data) return null;
-  const { unreadable, left, matches = [], text, types, files } = data;
+  const { unreadable, left, matches = [], text, types, files, threadKeys } = data;
+  if (task.do === 'thread') return threadKeys === undefined ? null : { unreadable, left, threadKeys };
   if (task.do === 'check') return files === undefined ? null : { unreadable, left, files };
   if (task.do === 'detect') return types === undefined ? null : { unreadable, left, types };
   if (task.do === 'text') return text === undefined ? null : { unreadable, left, text };

@@ -11,6 +11,7 @@ import type { ContentQuery } from '#domain/policy/content/content-query.ts';
 import type { UnreadableCause } from '#domain/policy/content/inspection.ts';
 import { loadContentMatcher } from '#node/formats/content/load-matcher.ts';
 import { holdsFiles } from '#node/formats/documents/file-type.ts';
+import { readOutlookThread } from '#node/formats/documents/outlook-thread.ts';
 import { readDocument } from '#node/formats/documents/read-document.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
@@ -36,6 +37,7 @@ async function matcherOf(query: ContentQuery): Promise<ContentMatcher> {
 async function respond(request: DocumentRequest): Promise<DocumentResult> {
   const { task, limits: left } = request;
   if (task.do === 'detect') return listTypes(request);
+  if (task.do === 'thread') return { unreadable: [], left, threadKeys: readOutlookThread(request.bytes) };
   if (task.do === 'check') return checkFile(request, task.memberBytesMax);
   if (task.do === 'text') {
     let text = '';

@@ -14,6 +14,7 @@ export type DocumentTask =
   | { readonly do: 'count'; readonly searches: readonly Search[] }
   | { readonly do: 'text'; readonly charactersMax: number }
   | { readonly do: 'detect' }
+  | { readonly do: 'thread' }
   | { readonly do: 'check'; readonly memberBytesMax: number };
 
 export interface DocumentRequest {
@@ -41,6 +42,8 @@ export interface DocumentResult {
   readonly text?: string | undefined;
   /** For `detect`: the type of the file, then those of the files in it, each once. */
   readonly types?: readonly string[] | undefined;
+  /** For `thread`: the keys of an Outlook message (domain/mail/thread-keys.ts). */
+  readonly threadKeys?: readonly string[] | undefined;
   /** For `check`: the files in it that a virus scanner needs to get decoded, such as messages. They are not checked yet. */
   readonly files?: readonly Uint8Array[] | undefined;
 }

@@ -17,13 +17,13 @@ import { effectiveCommands } from '#domain/policy/key-commands.ts';
 import { conversationVariants } from '#domain/policy/plan-conversation.ts';
 import { referencedAddresses } from '#domain/policy/referenced-addresses.ts';
 import { requiredKeys } from '#domain/policy/required-keys.ts';
+import { outlookThreadKeys } from '#node/formats/inspection/outlook-thread-keys.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { lazy } from '#node/platform/runtime/lazy.ts';
 import { wellFormed } from '../content/content.ts';
 import { filesAndContainers, hasWinmail, unpacked } from '../content/winmail.ts';
 import type { PolicyContext, RequestFacts } from '../contracts/requests.ts';
 import { withSubjectNumber } from '../plan/number-command.ts';
-import { outlookThreadKeys } from './outlook-thread-keys.ts';
 
 /** Queries the directories for these addresses. The next facts response includes the results. */
 export type LookUpUsers = (addresses: readonly string[]) => Promise<unknown>;
@@ -45,6 +45,10 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
   const repaired = header.session.zone === 'inside' ? wellFormed(parsed, true) : parsed;
   // Rules see the contents of a `winmail.dat`.
   const inspected = hasWinmail(repaired) ? { ...repaired, ...unpacked(repaired).mail } : repaired;
+  const attachedKeys =
+    documents && header.session.zone === 'inside'
+      ? await outlookThreadKeys(inspected.octets, inspected.entity, documents)
+      : [];
   const request = {
     sender: header.envelope.sender,
     claim: claimOf(inspected.entity, header.envelope),
@@ -53,10 +57,7 @@ export async function classify<Policy extends { readonly book: CompiledRuleSet }
     ...(header.session.cloud && { cloud: header.session.cloud }),
     receivedAtMs: header.session.receivedAtMs,
     thread: {
-      referenced: [
-        ...referencedKeys(inspected.octets, inspected.entity),
-        ...(header.session.zone === 'inside' ? outlookThreadKeys(inspected.octets, inspected.entity) : []),
-      ],
+      referenced: [...referencedKeys(inspected.octets, inspected.entity), ...attachedKeys],
       own: messageIdKeys(entity.header),
     },
   };
