@@ -47,6 +47,7 @@ export function webmailServersJob({ settings: own, layout, models, ledger, keys,
   let position = -1n;
 
   async function run(): Promise<void> {
+    const currentPosition = models.position;
     const servers = models.webmail.servers();
     // No file is needed if no webmail server was ever configured.
     if (servers.length === 0 && !existsSync(layout.queueWebmail)) return;
@@ -60,7 +61,6 @@ export function webmailServersJob({ settings: own, layout, models, ledger, keys,
     );
     const currentKeys = `${Buffer.concat([spoolKey, queuePublicKey]).toString('base64')}${hosts}${isStandby}`;
     if (position === models.position && published?.startsWith(currentKeys)) return;
-    const currentPosition = models.position;
     const settings = {
       ...sharedSettings(models, await pdfKeys.webmailNameKey({}), spoolKey),
       timeZone: timeZoneOf(own),
