@@ -61,5 +61,6 @@ export function readPriorProgress(layout: Layout, spoolId: string): PriorProgres
 }
 
 export function removePriorProgress(layout: Layout, spoolId: string): void {
-  rmSync(pathOf(layout, spoolId), { force: true });
+  const path = pathOf(layout, spoolId);
+  if (existsSync(path)) rmSync(path, { force: true }); // It rarely exists, and the check is cheaper.
 }

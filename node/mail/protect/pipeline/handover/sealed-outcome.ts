@@ -3,7 +3,7 @@
  * spool file, so only a process that can read the message can read or change them.
  */
 
-import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
+import { createCipheriv, createDecipheriv, hash } from 'node:crypto';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { RecipientPlan } from '#domain/policy/plan.ts';
@@ -20,6 +20,7 @@ import { pooledRandomBytes } from '#node/storage/spool/random-pool.ts';
 import { type OpenedFile, openSealedFile } from '#node/storage/spool/sealed-file.ts';
 import type { Outcome } from './outcome.ts';
 
+const KEY_LABEL = Buffer.from('sealgate outcome 1');
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
 const PLAIN = 0;
@@ -39,7 +40,7 @@ export async function openSpooled(
   let outcomeKey = '';
   const file = await openSealedFile<SpoolHeader>(path, async (box) => {
     const fileKey = await decryptFileKey(box);
-    outcomeKey = createHmac('sha256', fileKey).update('sealgate outcome 1').digest('base64');
+    outcomeKey = hash('sha256', Buffer.concat([KEY_LABEL, fileKey]), 'base64');
     return fileKey;
   });
   return { ...file, header: { outcomeKey, ...file.header } };
