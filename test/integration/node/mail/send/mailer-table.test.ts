@@ -104,6 +104,7 @@ describe('a row of the mailer table', () => {
     const report = hop.mails[0]?.raw.toString() ?? '';
     assert.match(report, /Final-Recipient: rfc822; ?a@short\.example/);
     assert.doesNotMatch(report, /b@long\.example/);
+    await soon(() => state()?.recipients[0]?.state !== 'waiting', 'the journal');
     assert.deepEqual(
       state()?.recipients.map((one) => one.state),
       ['failed', 'waiting'],
