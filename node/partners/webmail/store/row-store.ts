@@ -160,7 +160,8 @@ export class RowStore {
 
   /** Removes deleted and replaced rows from the files. Reads and writes can continue meanwhile. */
   async compact(): Promise<void> {
-    const [first, last] = ['!', '~'];
+    const first = '!';
+    const last = '~';
     await this.#level.compactRange(first, last);
     // LevelDB rewrites a table of its lowest level only if a newer one overlaps it.
     await this.#level.batch().del(first).del(last).write();

@@ -136,7 +136,8 @@ describe('retention', () => {
     const address = `${MARKER}@example.org`;
     const copy = join(layout.traceCopies, 'gw-2');
     const recent = [layout.trace, copy].map((folder) => traceMessage(folder, 'recent', daysAgo(6)));
-    const [expired] = [layout.trace, copy].map((folder) => traceMessage(folder, MARKER, atMs));
+    const expired = traceMessage(layout.trace, MARKER, atMs);
+    traceMessage(copy, MARKER, atMs);
     renameSync(join(layout.trace, 'receive.jsonl'), join(layout.trace, 'receive.1.jsonl'));
     append(join(layout.trace, 'receive.jsonl'), {
       ...journals.receive[0],

@@ -169,7 +169,8 @@ describe('a closed store', () => {
 
 it("an expired message's metadata leaves the disk, and another server does not bring it back", async () => {
   // No part of these repeats, so compression cannot hide them.
-  const [expired, current] = ['Zq8Xw3Kj7Vb1Ny5Hd9Rf', 'Gm2Tc6Lp0Ju4Ws8Ek3Yx'];
+  const expired = 'Zq8Xw3Kj7Vb1Ny5Hd9Rf';
+  const current = 'Gm2Tc6Lp0Ju4Ws8Ek3Yx';
   const isOnDisk = (text: string): boolean => {
     const rows = join(place.folder, 'rows');
     return readdirSync(rows).some((name) => readFileSync(join(rows, name)).includes(text.slice(2, -2)));
