@@ -23,6 +23,7 @@ import type { Gateway } from '../support/gateway/run-gateway.ts';
 import { submit } from '../support/gateway/submit.ts';
 import { until } from '../support/gateway/until.ts';
 import { DAY, pem, person, root } from '../support/node/formats/crypto/x509/made-certificate.ts';
+import { shiftedClock } from '../support/shifted-clock.ts';
 
 const WITHIN_MS = 120_000;
 const OURS = 'ours.example';
@@ -44,7 +45,8 @@ before(async () => {
       alarms: { raiseAfterMs: 1000 },
       fetch: { allowPrivate: ['127.0.0.1/32'] },
       protect: { lookupWaitMs: 1000 },
-      cluster: { takeoverAfterMs: 3_600_000 },
+      // The lease outlasts a restart, so that waiting messages stay on the standby.
+      cluster: { takeoverAfterMs: 3_600_000, leaseTtlMs: 60_000 },
     },
   });
   voter = cluster.first;
@@ -68,17 +70,7 @@ async function reports(settingsFile: string, command: string, expected: RegExp):
 
 async function restartStandby(aheadHours: number): Promise<void> {
   await standby.stop();
-  const original = process.env;
-  process.env = {
-    ...original,
-    LD_PRELOAD: '/usr/$LIB/faketime/libfaketimeMT.so.1',
-    FAKETIME: `${aheadHours < 0 ? '' : '+'}${aheadHours * 3600}`,
-    FAKETIME_DONT_FAKE_MONOTONIC: '1',
-    NO_FAKE_STAT: '1',
-  };
-  const starting = standby.start();
-  process.env = original;
-  await starting;
+  await standby.start(shiftedClock(aheadHours * 3600));
   await cluster.whole(standby);
 }
 

@@ -38,8 +38,8 @@ export interface Gateway {
   /** Waits for a message to this recipient. */
   arrival(recipient: string, matches?: (mail: CapturedMail) => boolean): Promise<CapturedMail>;
   process(): ChildProcess;
-  /** Starts it again on the same data, after `stop` or a kill. */
-  start(): Promise<void>;
+  /** Starts it again on the same data, after `stop` or a kill, with these further environment variables. */
+  start(variables?: Record<string, string>): Promise<void>;
   stop(signal?: NodeJS.Signals): Promise<void>;
   /** Stops and removes everything. */
   remove(): Promise<void>;
@@ -91,7 +91,7 @@ export async function runGateway(
   let output = '';
   let fault = '';
 
-  async function start(): Promise<void> {
+  async function start(variables: Record<string, string> = {}): Promise<void> {
     const started = spawn(node, [program, 'start', '--config', file], {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: {
@@ -99,6 +99,7 @@ export async function runGateway(
         NODE_COMPILE_CACHE: COMPILE_CACHE,
         SEALGATE_TEST_NO_ROOT_DOWNLOAD: '1',
         SEALGATE_LOG_LEVEL: process.env.SEALGATE_TEST_LOG_LEVEL ?? 'warn',
+        ...variables,
       },
     });
     child = started;

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { shiftedClock } from '../../support/shifted-clock.ts';
 
 /** Over an hour after each fixture was written, so that deferred mail is due. Never in the future: etcd uses the real clock. */
 const OPENED_AT = {
@@ -18,13 +19,7 @@ const TOLERANCE_S = 600;
 export function releaseClock(release: keyof typeof OPENED_AT): Record<string, string> {
   const wantedS = Date.parse(OPENED_AT[release]) / 1000;
   const realS = Math.floor(Date.now() / 1000) - Number(process.env.FAKETIME ?? 0); // The test may run on a shifted clock, too.
-  const offsetS = wantedS - realS;
-  const variables = {
-    LD_PRELOAD: '/usr/$LIB/faketime/libfaketimeMT.so.1', // The dynamic linker expands $LIB.
-    FAKETIME: `${offsetS < 0 ? '' : '+'}${offsetS}`,
-    FAKETIME_DONT_FAKE_MONOTONIC: '1',
-    NO_FAKE_STAT: '1',
-  };
+  const variables = shiftedClock(wantedS - realS);
   const seenS = Number(execFileSync('date', ['+%s'], { env: { ...process.env, ...variables } }));
   assert.ok(Math.abs(seenS - wantedS) < TOLERANCE_S, 'the clock was not set back: install libfaketime');
   return variables;
