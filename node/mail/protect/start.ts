@@ -250,6 +250,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
   const isWritable = async (): Promise<boolean> => (await ledger.status()).writable;
   const isErased = (fact: Fact): boolean => models.erasures.covers(fact, fact.meta.atMs);
   const waitMs = settings.protect.lookupWaitMs;
+  const clock = watchClock(layout, log);
   const finish = systemMailSigner(models, { keys, hostname, scratch: layout.scratch });
   const write = systemMailWriter({ layout, systemQueue, hostname, nowMs, finish });
   return {
@@ -262,7 +263,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     systemQueue,
     sentMessages: shutdown.add(sentMessagesClient(layout)),
     findDeliveries: shutdown.add(deliveriesClient(layout)).find,
-    clock: watchClock(layout, log),
+    clock,
     finish,
     sms: smsSender({ models, directory, keys, fetch, write, layout, node, nowMs, log }),
     validator: certificateValidator(models, validate, nowMs, authorities.untrusted),
@@ -271,6 +272,8 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
     pastStates: pastStates({
       models,
       layout,
+      nowMs,
+      clock,
       ledger: eventLog,
       validate,
       directory,

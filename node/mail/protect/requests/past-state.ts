@@ -5,6 +5,7 @@
 
 import { setTimeout as wait } from 'node:timers/promises';
 import type { StoredEvent } from '#consensus/event-log.ts';
+import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
 import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
@@ -59,10 +60,15 @@ export interface PastState {
   readonly validator: CertificateValidator;
 }
 
-/** Rejects with `unavailable` while the log is being replayed. */
-export type PastStates = (atMs: number, isAdopted: boolean) => Promise<PastState>;
+/**
+ * Null if a wrong clock hides which changes preceded another gateway's message. Rejects with `unavailable` while the log
+ * is being replayed.
+ */
+export type PastStates = (atMs: number, isAdopted: boolean) => Promise<PastState | null>;
 
-interface Ports extends Pick<ProtectContext, 'models' | 'layout'> {
+type Change = Pick<StoredEvent, 'position' | 'atMs'>;
+
+interface Ports extends Pick<ProtectContext, 'models' | 'layout' | 'nowMs' | 'clock'> {
   readonly ledger: Pick<LedgerPort, 'read' | 'head'>;
   readonly validate: Omit<ValidateClient, 'close'>;
   readonly directory: UserDirectory;
@@ -75,7 +81,7 @@ interface Replay {
 }
 
 export function pastStates(ports: Ports): PastStates {
-  const firstChangeAfter = changeFinder(ports.ledger);
+  const changesAfter = changeFinder(ports.ledger);
   const replays = new Map<bigint, Replay>();
 
   function startReplay(position: bigint): Replay {
@@ -107,8 +113,13 @@ export function pastStates(ports: Ports): PastStates {
   }
 
   return async (atMs, isAdopted) => {
-    const change = await firstChangeAfter(atMs);
-    const { models, directory } = change === null ? ports : await stateAt(change - 1n);
+    const slackMs = isAdopted ? (ports.clock?.slackMs(atMs) ?? 0) : 0;
+    const changes = await changesAfter(atMs - slackMs);
+    const latestMs = ports.nowMs() + CLOCK_TOLERANCE_MS;
+    const mayBeEarlier = (change: Change): boolean => change.atMs <= atMs + slackMs || change.atMs > latestMs;
+    if (isAdopted && changes.some(mayBeEarlier)) return null;
+    const [first] = changes;
+    const { models, directory } = first ? await stateAt(first.position - 1n) : ports;
     const validate = withoutRevocationsSince(ports.validate, isAdopted ? atMs - CRL_AGE_MS_MAX : atMs);
     return { models, directory, validator: certificateValidator(models, validate, () => atMs) };
   };
@@ -133,11 +144,10 @@ function withoutRevocationsSince(validate: Ports['validate'], sinceMs: number): 
 }
 
 /**
- * Returns a function that finds the position of the first change after a time, or null. Times in the log are only roughly in
- * order, so it reads backwards until a whole page is older. Messages that wait together share one search.
+ * Returns a function that finds the first change after a time, and all that follow it in the log. Times in the log are only
+ * roughly in order, so it reads backwards until a whole page is older. Messages that wait together share one search.
  */
-function changeFinder(ledger: Ports['ledger']): (atMs: number) => Promise<bigint | null> {
-  type Change = Pick<StoredEvent, 'position' | 'atMs'>;
+function changeFinder(ledger: Ports['ledger']): (atMs: number) => Promise<Change[]> {
   let known = { sinceMs: Number.POSITIVE_INFINITY, head: 0n, changes: [] as Change[] };
   return async (atMs) => {
     const { position: head } = await ledger.head();
@@ -164,6 +174,7 @@ function changeFinder(ledger: Ports['ledger']): (atMs: number) => Promise<bigint
     const isContinued = end === base.head;
     const changes = isContinued ? [...base.changes, ...found] : found;
     known = { sinceMs: isContinued ? base.sinceMs : atMs, head, changes };
-    return changes.find((change) => change.atMs > atMs)?.position ?? null;
+    const first = changes.findIndex((change) => change.atMs > atMs);
+    return first === -1 ? [] : changes.slice(first);
   };
 }

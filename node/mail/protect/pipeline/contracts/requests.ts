@@ -265,7 +265,7 @@ export interface Requests {
     { readonly response: string | null },
   ];
   facts: [FactsRequest, FactsResponse];
-  /** The facts as of `request.receivedAtMs`, after a directory lookup of `users`. Null if there were no rules yet. */
+  /** The facts as of `request.receivedAtMs`, after a directory lookup of `users`. Null if no rules are known for then. */
   factsAtAcceptance: [
     { readonly request: FactsRequest; readonly users: readonly string[]; readonly isAdopted: boolean },
     FactsResponse | null,

@@ -74,7 +74,7 @@ export async function decisionsAtAcceptance(
 
 const awaitsAnswer = ({ inDoubt, awaitsLookup }: RecipientPlan): boolean => Boolean(inDoubt ?? awaitsLookup);
 
-/** Null if no rule set had been published by then. */
+/** Null if no rule set had been published by then, or if it is unknown which. */
 async function classifyAtAcceptance(parsed: ParsedMail, isAdopted: boolean, callMain: CallMain) {
   const users: string[] = [];
   const requestFacts = ruleSetCache(async (_, request: FactsRequest) => {
