@@ -113,7 +113,8 @@ export function pastStates(ports: Ports): PastStates {
   }
 
   return async (atMs, isAdopted) => {
-    const slackMs = isAdopted ? (ports.clock?.slackMs(atMs) ?? 0) : 0;
+    const driftMs = isAdopted ? (ports.clock?.slackMs(atMs) ?? 0) : 0;
+    const slackMs = driftMs > 0 ? driftMs + CLOCK_TOLERANCE_MS : 0; // The drift is only measured roughly.
     const changes = await changesAfter(atMs - slackMs);
     const latestMs = ports.nowMs() + CLOCK_TOLERANCE_MS;
     const mayBeEarlier = (change: Change): boolean => change.atMs <= atMs + slackMs || change.atMs > latestMs;

@@ -54,6 +54,11 @@ it('gives up if the clocks differ by more than that', async () => {
   assert.equal(await changesApplied([-30, 5], 10), null);
 });
 
+it('allows for an error in the measured difference', async () => {
+  assert.equal(await changesApplied([-30, -10.05], 10), null);
+  assert.equal(await changesApplied([-30, 10.05], 10), null);
+});
+
 it('gives up on a change that a wrong clock has dated', async () => {
   assert.equal(await changesApplied([-30, 20, -1]), null);
   assert.equal(await changesApplied([-30, 240]), null);
