@@ -11,12 +11,17 @@ import { useCan } from '../../../auth/use-session.ts';
 import { ActionButton, SubtleButton } from '../../../components/buttons.tsx';
 import { ReasonDialog } from '../../../components/form-dialog.tsx';
 import { Notice } from '../../../components/notice.tsx';
+import type { Field } from '../../../components/record.ts';
+import {
+  type RecordList,
+  RecordTable,
+  type RowChange,
+  SaveWarning,
+} from '../../../components/record-list.tsx';
 import { StatusBadge } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
 import { useAction } from '../../../components/use-action.ts';
 import { useForm } from '../../../components/use-form.ts';
-import type { Field } from '../forms/record.ts';
-import { type RecordList, RecordTable, type RowChange, SaveWarning } from '../forms/record-list.tsx';
 import { positionOf, shadows } from './rule-order.ts';
 
 const advanced = (path: string, kind: Field['kind'], more: Partial<Field> = {}): Field => ({

@@ -4,9 +4,9 @@ import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { formatBytes, formatDuration, formatNumber } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
+import { type ConfigRecord, changedFields, type Field, idOf, valueAt } from '../../../components/record.ts';
+import { RecordDialog } from '../../../components/record-dialog.tsx';
 import { Table } from '../../../components/table.tsx';
-import { type ConfigRecord, changedFields, type Field, idOf, valueAt } from '../forms/record.ts';
-import { RecordDialog } from '../forms/record-dialog.tsx';
 
 interface LimitsCardProps {
   readonly title: string;

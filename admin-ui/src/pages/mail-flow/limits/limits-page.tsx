@@ -6,12 +6,17 @@ import { invalidate } from '../../../api/query-client.ts';
 import { useCan } from '../../../auth/use-session.ts';
 import { PageHeader } from '../../../components/layout.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
+import { type ConfigRecord, type Field, valueAt, withValue } from '../../../components/record.ts';
+import { type RecordList, RecordTable } from '../../../components/record-list.tsx';
 import { Hint } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
+import {
+  SaveNote,
+  SourceNotice,
+  settingValue,
+  useSettingsForm,
+} from '../../system/settings/setting-form.tsx';
 import { type SettingsState, useScopeName, WithSettings } from '../../system/settings/settings-change.tsx';
-import { type ConfigRecord, type Field, valueAt, withValue } from '../forms/record.ts';
-import { type RecordList, RecordTable } from '../forms/record-list.tsx';
-import { SaveNote, SourceNotice, settingValue, useSettingsForm } from '../forms/setting-form.tsx';
 import { LimitsCard } from './limits-card.tsx';
 
 const INCOMING: readonly Field[] = [

@@ -5,12 +5,18 @@ import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { ReasonButton } from '../../../components/form-dialog.tsx';
 import { Card, PageHeader } from '../../../components/layout.tsx';
+import { type ConfigRecord, type Field, textsOf } from '../../../components/record.ts';
+import { RecordDialog } from '../../../components/record-dialog.tsx';
+import { type RecordList, RecordTable } from '../../../components/record-list.tsx';
 import { BodyText, StatusBadge } from '../../../components/text.tsx';
+import {
+  SaveNote,
+  SourceNotice,
+  settingValue,
+  useSettingsForm,
+  YamlLink,
+} from '../../system/settings/setting-form.tsx';
 import { type SettingsState, WithSettings } from '../../system/settings/settings-change.tsx';
-import { type ConfigRecord, type Field, textsOf } from '../forms/record.ts';
-import { RecordDialog } from '../forms/record-dialog.tsx';
-import { type RecordList, RecordTable } from '../forms/record-list.tsx';
-import { SaveNote, SourceNotice, settingValue, useSettingsForm, YamlLink } from '../forms/setting-form.tsx';
 
 const LISTENERS = 'receive.listeners';
 const SUBMISSION = 'receive.submission';

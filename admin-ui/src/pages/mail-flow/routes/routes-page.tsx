@@ -6,10 +6,10 @@ import { SecondaryButton } from '../../../components/buttons.tsx';
 import { Card, PageHeader } from '../../../components/layout.tsx';
 import type { Column } from '../../../components/list-view.ts';
 import { Notice } from '../../../components/notice.tsx';
+import { type RecordList, RecordTable, type RowAction, RowDialog } from '../../../components/record-list.tsx';
 import { BodyText, Hint, ItemTitle } from '../../../components/text.tsx';
+import { SourceNotice, settingValue, YamlLink } from '../../system/settings/setting-form.tsx';
 import { type SettingsState, WithSettings } from '../../system/settings/settings-change.tsx';
-import { type RecordList, RecordTable, type RowAction, RowDialog } from '../forms/record-list.tsx';
-import { SourceNotice, settingValue, YamlLink } from '../forms/setting-form.tsx';
 import { isSmartHost, type Route } from './route.ts';
 import { Recipients, ROUTES, serverOf, TlsBadge, tlsOf, useRoutes } from './use-routes.tsx';
 

@@ -3,12 +3,12 @@ import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '../../../api/client.ts';
 import { Notice } from '../../../components/notice.tsx';
+import { type Field, withValue } from '../../../components/record.ts';
+import type { RecordList } from '../../../components/record-list.tsx';
 import { StatusBadge } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
+import { SaveNote, settingValue, useSettingsForm } from '../../system/settings/setting-form.tsx';
 import type { SettingsState } from '../../system/settings/settings-change.tsx';
-import { type Field, withValue } from '../forms/record.ts';
-import type { RecordList } from '../forms/record-list.tsx';
-import { SaveNote, settingValue, useSettingsForm } from '../forms/setting-form.tsx';
 import { hostAndPort } from './host-and-port.ts';
 import { isSmartHost, passwordTarget, RECIPIENT_MX, type Route, routePosition, shadows } from './route.ts';
 

@@ -8,12 +8,18 @@ import { PageHeader } from '../../../components/layout.tsx';
 import { DataTable } from '../../../components/lists.tsx';
 import { ErrorNotice, Notice } from '../../../components/notice.tsx';
 import { QueryResult } from '../../../components/query-result.tsx';
+import type { Field } from '../../../components/record.ts';
+import { type RecordList, RecordTable } from '../../../components/record-list.tsx';
 import { Caption, StatusBadge } from '../../../components/text.tsx';
 import { useAction } from '../../../components/use-action.ts';
+import {
+  SaveNote,
+  SourceNotice,
+  settingValue,
+  useSettingsForm,
+  YamlLink,
+} from '../../system/settings/setting-form.tsx';
 import { type SettingsState, WithSettings } from '../../system/settings/settings-change.tsx';
-import type { Field } from '../forms/record.ts';
-import { type RecordList, RecordTable } from '../forms/record-list.tsx';
-import { SaveNote, SourceNotice, settingValue, useSettingsForm, YamlLink } from '../forms/setting-form.tsx';
 
 const SCANNERS = 'scan.scanners';
 const REFRESH_MS = 5000;

@@ -4,11 +4,22 @@ import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from '../../../components/buttons.tsx';
 import { formatDuration } from '../../../components/format.tsx';
 import { Surface } from '../../../components/layout.tsx';
+import {
+  type ConfigRecord,
+  changedFields,
+  type Field,
+  valueAt,
+  withValue,
+} from '../../../components/record.ts';
+import { RecordDialog } from '../../../components/record-dialog.tsx';
 import { BodyText, Hint } from '../../../components/text.tsx';
+import {
+  SaveNote,
+  SourceNotice,
+  settingValue,
+  useSettingsForm,
+} from '../../system/settings/setting-form.tsx';
 import type { SettingsState } from '../../system/settings/settings-change.tsx';
-import { type ConfigRecord, changedFields, type Field, valueAt, withValue } from '../forms/record.ts';
-import { RecordDialog } from '../forms/record-dialog.tsx';
-import { SaveNote, SourceNotice, settingValue, useSettingsForm } from '../forms/setting-form.tsx';
 
 const EXCLUDED = 'send.tlsExcludedDomains';
 const FALLBACK = 'send.tlsFallbackAfterMs';

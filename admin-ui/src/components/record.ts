@@ -1,7 +1,7 @@
 /** Describes the fields of a configuration record, and converts between the record and the text in its form. */
 import type { TFunction } from 'i18next';
-import { formatNumber } from '../../../components/format.tsx';
-import { splitList } from '../../../components/use-form.ts';
+import { formatNumber } from './format.tsx';
+import { splitList } from './use-form.ts';
 
 export type ConfigRecord = Readonly<Record<string, unknown>>;
 /** The text of each field, by `idOf`. */

@@ -8,13 +8,8 @@ import { ButtonLink } from '../../../components/links.tsx';
 import { Notice } from '../../../components/notice.tsx';
 import { Hint } from '../../../components/text.tsx';
 import { toast } from '../../../components/toast.tsx';
-import { settingLabel } from '../../system/settings/setting-texts.ts';
-import {
-  type SettingsEntry,
-  type SettingsState,
-  useFollowChange,
-  useScopeName,
-} from '../../system/settings/settings-change.tsx';
+import { settingLabel } from './setting-texts.ts';
+import { type SettingsEntry, type SettingsState, useFollowChange, useScopeName } from './settings-change.tsx';
 
 const entryOf = ({ entries }: SettingsState, name: string): SettingsEntry | undefined =>
   entries.find((entry) => entry.name === name);

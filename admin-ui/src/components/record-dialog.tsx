@@ -2,9 +2,8 @@
 import { Checkbox, NativeSelect, NumberInput, SimpleGrid, Textarea, TextInput } from '@mantine/core';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { TextError } from '../../../api/error-text.ts';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { type Form, useForm } from '../../../components/use-form.ts';
+import { TextError } from '../api/error-text.ts';
+import { ReasonDialog } from './form-dialog.tsx';
 import {
   type ConfigRecord,
   type Field,
@@ -15,6 +14,7 @@ import {
   textsOf,
   withTexts,
 } from './record.ts';
+import { type Form, useForm } from './use-form.ts';
 
 export interface RecordDialogProps {
   /** The texts are `<topic>.field.<id>`, `<topic>.help.<id>` and `<topic>.choice.<id>.<value>`. */

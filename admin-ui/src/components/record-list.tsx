@@ -2,15 +2,15 @@
 import { Group } from '@mantine/core';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { TextError } from '../../../api/error-text.ts';
-import { AddButton, RowButton } from '../../../components/buttons.tsx';
-import { SelectField } from '../../../components/fields.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import type { Column } from '../../../components/list-view.ts';
-import { DataTable } from '../../../components/lists.tsx';
-import { BodyText } from '../../../components/text.tsx';
+import { TextError } from '../api/error-text.ts';
+import { AddButton, RowButton } from './buttons.tsx';
+import { SelectField } from './fields.tsx';
+import { ReasonDialog } from './form-dialog.tsx';
+import type { Column } from './list-view.ts';
+import { DataTable } from './lists.tsx';
 import type { ConfigRecord, Field, FieldTexts } from './record.ts';
 import { RecordDialog } from './record-dialog.tsx';
+import { BodyText } from './text.tsx';
 
 export interface RowChange<Row> {
   readonly rows: readonly Row[];
