@@ -11,6 +11,7 @@ import { dirname, join } from 'node:path';
 import type { Plugin } from 'vite';
 
 const SOURCES = join(import.meta.dirname, '../src');
+const ALIAS = '#ui/'; // Stands for SOURCES; see `imports` in package.json.
 const LOCALES = join(import.meta.dirname, '../../locales');
 const MODULE = 'virtual:texts';
 
@@ -23,8 +24,8 @@ function staticSources(entry: string): string {
   for (const file of files) {
     const source = readFileSync(file, 'utf8');
     all += source;
-    for (const [, path = ''] of source.matchAll(/^import (?!type )[^;]*?'(\.[^']+\.tsx?)';/gm))
-      files.add(join(dirname(file), path));
+    for (const [, path = ''] of source.matchAll(/^import (?!type )[^;]*?'([.#][^']+\.tsx?)';/gm))
+      files.add(path.startsWith(ALIAS) ? join(SOURCES, path.slice(ALIAS.length)) : join(dirname(file), path));
   }
   return all;
 }
@@ -80,7 +81,7 @@ export function textsOnDemand(): Plugin {
     transform: {
       filter: { id: `${SOURCES}/**`, code: 'import(' },
       handler(code) {
-        const changed = code.replace(/\bimport\(\s*(["'])\.[^"']+\.tsx\1\s*\)/g, '__withTexts($&)');
+        const changed = code.replace(/\bimport\(\s*(["'])[.#][^"']+\.tsx\1\s*\)/g, '__withTexts($&)');
         if (changed === code) return null;
         const helper = JSON.stringify(join(SOURCES, 'locale/languages.ts'));
         return { code: `${changed}\nimport { withTexts as __withTexts } from ${helper};`, map: null };

@@ -4,22 +4,22 @@ import { Center, Loader, Stack } from '@mantine/core';
 import { Outlet } from '@tanstack/react-router';
 import { lazy, Suspense, useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { type ConfirmableRefusal, setConfirmationPrompt } from '../api/client.ts';
-import { VIEWED_AT } from '../api/past.ts';
-import { invalidate, SESSION_KEY } from '../api/query-client.ts';
-import { CALLBACK_QUERY } from '../auth/provider-redirect.ts';
-import { SignInPage } from '../auth/sign-in-page.tsx';
-import { SessionContext, useSessionQuery } from '../auth/use-session.ts';
-import { PageHeader } from '../components/layout.tsx';
-import { ErrorNotice } from '../components/notice.tsx';
+import { type ConfirmableRefusal, setConfirmationPrompt } from '#ui/api/client.ts';
+import { VIEWED_AT } from '#ui/api/past.ts';
+import { invalidate, SESSION_KEY } from '#ui/api/query-client.ts';
+import { CALLBACK_QUERY } from '#ui/auth/provider-redirect.ts';
+import { SignInPage } from '#ui/auth/sign-in-page.tsx';
+import { SessionContext, useSessionQuery } from '#ui/auth/use-session.ts';
+import { PageHeader } from '#ui/components/layout.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
 import { Shell } from './shell.tsx';
 
 const PastPages = lazy(() => import('./past-pages.tsx'));
 const PasswordForm = lazy(async () => ({
-  default: (await import('../auth/password-form.tsx')).PasswordForm,
+  default: (await import('#ui/auth/password-form.tsx')).PasswordForm,
 }));
-const ProviderReturnPage = lazy(() => import('../auth/provider-return-page.tsx'));
-const TwoFactorSetupPage = lazy(() => import('../auth/two-factor-settings.tsx'));
+const ProviderReturnPage = lazy(() => import('#ui/auth/provider-return-page.tsx'));
+const TwoFactorSetupPage = lazy(() => import('#ui/auth/two-factor-settings.tsx'));
 
 export function AuthGate() {
   const { t } = useTranslation();
@@ -80,7 +80,7 @@ function Pages({ mustSetUpFactor }: { mustSetUpFactor: boolean }) {
 }
 
 const CONFIRM_DIALOGS = {
-  'needs-confirmation': lazy(() => import('../auth/confirm-dialog.tsx')),
+  'needs-confirmation': lazy(() => import('#ui/auth/confirm-dialog.tsx')),
   'ends-downgrade': lazy(() => import('./log-format-dialog.tsx')),
 };
 

@@ -1,9 +1,9 @@
 /** Warns before the first change that rules out a downgrade. */
 import { Button, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { SecondaryButton } from '../components/buttons.tsx';
-import { Dialog } from '../components/dialog.tsx';
-import { BodyText } from '../components/text.tsx';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { Dialog } from '#ui/components/dialog.tsx';
+import { BodyText } from '#ui/components/text.tsx';
 
 export default function LogFormatDialog({ onAnswer }: { onAnswer(isConfirmed: boolean): void }) {
   const { t } = useTranslation();

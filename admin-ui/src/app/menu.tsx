@@ -3,12 +3,12 @@ import { useQuery } from '@tanstack/react-query';
 import { Link, Navigate } from '@tanstack/react-router';
 import { type ReactNode, useId } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../api/client.ts';
-import { VIEWED_AT } from '../api/past.ts';
-import { COUNTERS_KEY } from '../api/query-client.ts';
-import { useCan } from '../auth/use-session.ts';
-import { TextLink } from '../components/links.tsx';
-import { Notice } from '../components/notice.tsx';
+import { api } from '#ui/api/client.ts';
+import { VIEWED_AT } from '#ui/api/past.ts';
+import { COUNTERS_KEY } from '#ui/api/query-client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { TextLink } from '#ui/components/links.tsx';
+import { Notice } from '#ui/components/notice.tsx';
 import type { MenuItem, Page } from './navigation.ts';
 import { linkTo, useCurrentPage, useMenu } from './use-navigation.ts';
 

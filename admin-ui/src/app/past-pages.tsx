@@ -5,15 +5,15 @@ import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { Outlet, useLocation } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '../api/client.ts';
-import { stopClockAt, urlAt } from '../api/past.ts';
-import { SessionContext, useSession } from '../auth/use-session.ts';
-import { formatTime } from '../components/format.tsx';
-import { ErrorNotice } from '../components/notice.tsx';
-import { ReplayProgress } from '../components/point-in-time.tsx';
+import { api } from '#ui/api/client.ts';
+import { stopClockAt, urlAt } from '#ui/api/past.ts';
+import { SessionContext, useSession } from '#ui/auth/use-session.ts';
+import { formatTime } from '#ui/components/format.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { ReplayProgress } from '#ui/components/point-in-time.tsx';
 import { Shell } from './shell.tsx';
 import './past.css';
-import { Caption, RowTitle } from '../components/text.tsx';
+import { Caption, RowTitle } from '#ui/components/text.tsx';
 
 const RETRY_MS = 100; // The server already waits a second before it reports that it is still reading.
 

@@ -2,11 +2,11 @@
 import { Button, Group } from '@mantine/core';
 import { type FormEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { urlAt, VIEWED_AT } from '../api/past.ts';
-import { Dialog } from '../components/dialog.tsx';
-import { StackForm } from '../components/forms.tsx';
-import { PointInTimeFields } from '../components/point-in-time.tsx';
-import { BodyText } from '../components/text.tsx';
+import { urlAt, VIEWED_AT } from '#ui/api/past.ts';
+import { Dialog } from '#ui/components/dialog.tsx';
+import { StackForm } from '#ui/components/forms.tsx';
+import { PointInTimeFields } from '#ui/components/point-in-time.tsx';
+import { BodyText } from '#ui/components/text.tsx';
 
 export default function PointInTimeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();

@@ -11,12 +11,12 @@ import {
 } from '@tanstack/react-router';
 import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
-import { MissingFileError, reloadWhenReachable } from '../api/missing-file.ts';
-import { VIEWED_AT } from '../api/past.ts';
-import { PageHeader } from '../components/layout.tsx';
-import { ButtonLink } from '../components/links.tsx';
-import { Notice } from '../components/notice.tsx';
-import { OverviewPage } from '../pages/overview/overview-page.tsx';
+import { MissingFileError, reloadWhenReachable } from '#ui/api/missing-file.ts';
+import { VIEWED_AT } from '#ui/api/past.ts';
+import { PageHeader } from '#ui/components/layout.tsx';
+import { ButtonLink } from '#ui/components/links.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { OverviewPage } from '#ui/pages/overview/overview-page.tsx';
 import { AuthGate } from './auth-gate.tsx';
 import { FirstPage } from './menu.tsx';
 
@@ -63,25 +63,25 @@ const mails = createRoute({
     ...(['view', 'group', 'order', 'open', 'search', 'from', 'to', 'address', 'direction', 'left'] as const),
     ...(['status', 'state', 'rule', 'server', 'since', 'until', 'domain', 'kind', 'age'] as const),
   ),
-  component: lazy(() => import('../pages/messages/messages-page.tsx'), 'MessagesPage'),
+  component: lazy(() => import('#ui/pages/messages/messages-page.tsx'), 'MessagesPage'),
 });
 const certificates = createRoute({
   getParentRoute: () => root,
   path: '/certificates',
   validateSearch: textParams('search', 'kind'),
-  component: lazy(() => import('../pages/certificates/list/certificates-page.tsx'), 'CertificatesPage'),
+  component: lazy(() => import('#ui/pages/certificates/list/certificates-page.tsx'), 'CertificatesPage'),
 });
 const policy = createRoute({
   getParentRoute: () => root,
   path: '/rules',
   validateSearch: scalarParams('organisation', 'tab'),
-  component: lazy(() => import('../pages/policy/policy-page.tsx'), 'PolicyPage'),
+  component: lazy(() => import('#ui/pages/policy/policy-page.tsx'), 'PolicyPage'),
 });
 const recovery = createRoute({
   getParentRoute: () => root,
   path: '/certificates/recovery',
   validateSearch: textParams('address'),
-  component: lazy(() => import('../pages/certificates/recovery/recovery-page.tsx'), 'RecoveryPage'),
+  component: lazy(() => import('#ui/pages/certificates/recovery/recovery-page.tsx'), 'RecoveryPage'),
 });
 const systemSetup = createRoute({
   getParentRoute: () => root,
@@ -90,49 +90,49 @@ const systemSetup = createRoute({
     ...textParams('step', 'from', 'to')(search),
     since: typeof search.since === 'number' ? search.since : undefined,
   }),
-  component: lazy(() => import('../pages/system/setup/setup-page.tsx'), 'SetupPage'),
+  component: lazy(() => import('#ui/pages/system/setup/setup-page.tsx'), 'SetupPage'),
 });
 const log = createRoute({
   getParentRoute: () => root,
   path: '/log',
   validateSearch: scalarParams('show', 'search', 'actor', 'kind', 'from', 'to'),
-  component: lazy(() => import('../pages/audit-log/audit-log-page.tsx'), 'AuditLogPage'),
+  component: lazy(() => import('#ui/pages/audit-log/audit-log-page.tsx'), 'AuditLogPage'),
 });
 const logDifference = createRoute({
   getParentRoute: () => root,
   path: '/log/difference',
   validateSearch: scalarParams('from', 'to'),
-  component: lazy(() => import('../pages/audit-log/changes-page.tsx'), 'ChangesPage'),
+  component: lazy(() => import('#ui/pages/audit-log/changes-page.tsx'), 'ChangesPage'),
 });
 const users = createRoute({
   getParentRoute: () => root,
   path: '/people',
   validateSearch: scalarParams('search'),
-  component: lazy(() => import('../pages/users/users-page.tsx'), 'UsersPage'),
+  component: lazy(() => import('#ui/pages/users/users-page.tsx'), 'UsersPage'),
 });
 const externalUsers = createRoute({
   getParentRoute: () => root,
   path: '/external-users',
   validateSearch: scalarParams('search'),
-  component: lazy(() => import('../pages/users/external-users-page.tsx'), 'ExternalUsersPage'),
+  component: lazy(() => import('#ui/pages/users/external-users-page.tsx'), 'ExternalUsersPage'),
 });
 const erasure = createRoute({
   getParentRoute: () => root,
   path: '/people/erasure',
   validateSearch: textParams('address'),
-  component: lazy(() => import('../pages/users/erasure-page.tsx'), 'ErasurePage'),
+  component: lazy(() => import('#ui/pages/users/erasure-page.tsx'), 'ErasurePage'),
 });
 const reports = createRoute({
   getParentRoute: () => root,
   path: '/reports',
   validateSearch: scalarParams('month', 'by', 'organisation'),
-  component: lazy(() => import('../pages/reports/reports-page.tsx'), 'ReportsPage'),
+  component: lazy(() => import('#ui/pages/reports/reports-page.tsx'), 'ReportsPage'),
 });
 const logHistory = createRoute({
   getParentRoute: () => root,
   path: '/log/history',
   validateSearch: scalarParams('of', 'id', 'organisation'),
-  component: lazy(() => import('../pages/audit-log/history-page.tsx'), 'HistoryPage'),
+  component: lazy(() => import('#ui/pages/audit-log/history-page.tsx'), 'HistoryPage'),
 });
 const queue = createRoute({
   getParentRoute: () => root,
@@ -150,7 +150,7 @@ const systemSettings = createRoute({
   getParentRoute: () => root,
   path: '/system/settings',
   validateSearch: textParams('open'),
-  component: lazy(() => import('../pages/system/settings/settings-page.tsx'), 'SettingsPage'),
+  component: lazy(() => import('#ui/pages/system/settings/settings-page.tsx'), 'SettingsPage'),
 });
 
 /** A path that only leads to the pages below it. */
@@ -169,136 +169,136 @@ export const router = createRouter({
     overview,
     mails,
     quarantine,
-    page('/mails/$spoolId', () => import('../pages/messages/message-page.tsx'), 'MessagePage'),
+    page('/mails/$spoolId', () => import('#ui/pages/messages/message-page.tsx'), 'MessagePage'),
     certificates,
     page(
       '/certificates/$technology/$fingerprint',
-      () => import('../pages/certificates/list/certificate-page.tsx'),
+      () => import('#ui/pages/certificates/list/certificate-page.tsx'),
       'CertificatePage',
     ),
-    page('/approvals', () => import('../pages/approvals/approvals-page.tsx'), 'ApprovalsPage'),
+    page('/approvals', () => import('#ui/pages/approvals/approvals-page.tsx'), 'ApprovalsPage'),
     page(
       '/certificates/discovery',
-      () => import('../pages/certificates/discovery/discovery-page.tsx'),
+      () => import('#ui/pages/certificates/discovery/discovery-page.tsx'),
       'DiscoveryPage',
     ),
     page(
       '/certificates/servers',
-      () => import('../pages/certificates/key-servers/key-servers-page.tsx'),
+      () => import('#ui/pages/certificates/key-servers/key-servers-page.tsx'),
       'KeyServersPage',
     ),
     page(
       '/certificates/authorities',
-      () => import('../pages/certificates/authorities/authorities-page.tsx'),
+      () => import('#ui/pages/certificates/authorities/authorities-page.tsx'),
       'AuthoritiesPage',
     ),
     page(
       '/certificates/trusted',
-      () => import('../pages/certificates/trusted/trusted-page.tsx'),
+      () => import('#ui/pages/certificates/trusted/trusted-page.tsx'),
       'TrustedPage',
     ),
     recovery,
     page(
       '/certificates/first-use',
-      () => import('../pages/certificates/first-use/first-use-page.tsx'),
+      () => import('#ui/pages/certificates/first-use/first-use-page.tsx'),
       'FirstUsePage',
     ),
     page(
       '/certificates/conflicts',
-      () => import('../pages/certificates/conflicts/conflicts-page.tsx'),
+      () => import('#ui/pages/certificates/conflicts/conflicts-page.tsx'),
       'ConflictsPage',
     ),
     page(
       '/certificates/import',
-      () => import('../pages/certificates/bulk-import/bulk-import-page.tsx'),
+      () => import('#ui/pages/certificates/bulk-import/bulk-import-page.tsx'),
       'BulkImportPage',
     ),
     page(
       '/certificates/ending',
-      () => import('../pages/certificates/expiring/expiring-page.tsx'),
+      () => import('#ui/pages/certificates/expiring/expiring-page.tsx'),
       'ExpiringPage',
     ),
     page(
       '/certificates/time-stamps',
-      () => import('../pages/certificates/time-stamps/time-stamps-page.tsx'),
+      () => import('#ui/pages/certificates/time-stamps/time-stamps-page.tsx'),
       'TimeStampsPage',
     ),
-    page('/system/backup', () => import('../pages/system/backup/backup-page.tsx'), 'BackupPage'),
-    page('/mail-flow/routes', () => import('../pages/mail-flow/routes/routes-page.tsx'), 'RoutesPage'),
+    page('/system/backup', () => import('#ui/pages/system/backup/backup-page.tsx'), 'BackupPage'),
+    page('/mail-flow/routes', () => import('#ui/pages/mail-flow/routes/routes-page.tsx'), 'RoutesPage'),
     page(
       '/mail-flow/listeners',
-      () => import('../pages/mail-flow/listeners/listeners-page.tsx'),
+      () => import('#ui/pages/mail-flow/listeners/listeners-page.tsx'),
       'ListenersPage',
     ),
-    page('/mail-flow/limits', () => import('../pages/mail-flow/limits/limits-page.tsx'), 'LimitsPage'),
-    page('/mail-flow/tls', () => import('../pages/mail-flow/tls/tls-page.tsx'), 'TlsPage'),
+    page('/mail-flow/limits', () => import('#ui/pages/mail-flow/limits/limits-page.tsx'), 'LimitsPage'),
+    page('/mail-flow/tls', () => import('#ui/pages/mail-flow/tls/tls-page.tsx'), 'TlsPage'),
     page(
       '/mail-flow/door',
-      () => import('../pages/mail-flow/connection-rules/connection-rules-page.tsx'),
+      () => import('#ui/pages/mail-flow/connection-rules/connection-rules-page.tsx'),
       'ConnectionRulesPage',
     ),
-    page('/mail-flow/devices', () => import('../pages/mail-flow/devices/devices-page.tsx'), 'DevicesPage'),
+    page('/mail-flow/devices', () => import('#ui/pages/mail-flow/devices/devices-page.tsx'), 'DevicesPage'),
     page(
       '/mail-flow/scanners',
-      () => import('../pages/mail-flow/scanners/scanners-page.tsx'),
+      () => import('#ui/pages/mail-flow/scanners/scanners-page.tsx'),
       'ScannersPage',
     ),
-    page('/mail-flow/dkim', () => import('../pages/mail-flow/dkim/dkim-page.tsx'), 'DkimPage'),
-    page('/system/machines', () => import('../pages/system/machines/machines-page.tsx'), 'MachinesPage'),
+    page('/mail-flow/dkim', () => import('#ui/pages/mail-flow/dkim/dkim-page.tsx'), 'DkimPage'),
+    page('/system/machines', () => import('#ui/pages/system/machines/machines-page.tsx'), 'MachinesPage'),
     page(
       '/system/certificates',
-      () => import('../pages/system/server-certificates/server-certificates-page.tsx'),
+      () => import('#ui/pages/system/server-certificates/server-certificates-page.tsx'),
       'ServerCertificatesPage',
     ),
-    page('/system/network', () => import('../pages/system/network/network-page.tsx'), 'NetworkPage'),
-    page('/system/alarms', () => import('../pages/system/alerts/alerts-page.tsx'), 'AlertsPage'),
+    page('/system/network', () => import('#ui/pages/system/network/network-page.tsx'), 'NetworkPage'),
+    page('/system/alarms', () => import('#ui/pages/system/alerts/alerts-page.tsx'), 'AlertsPage'),
     users,
     page(
       '/people/directories',
-      () => import('../pages/users/directories/directories-page.tsx'),
+      () => import('#ui/pages/users/directories/directories-page.tsx'),
       'DirectoriesPage',
     ),
-    page('/people/delegates', () => import('../pages/users/delegates-page.tsx'), 'DelegatesPage'),
+    page('/people/delegates', () => import('#ui/pages/users/delegates-page.tsx'), 'DelegatesPage'),
     erasure,
-    page('/people/$address', () => import('../pages/users/details/address-page.tsx'), 'AddressPage'),
+    page('/people/$address', () => import('#ui/pages/users/details/address-page.tsx'), 'AddressPage'),
     externalUsers,
-    page('/external-users/$address', () => import('../pages/users/details/address-page.tsx'), 'AddressPage'),
-    page('/domains', () => import('../pages/users/domains-page.tsx'), 'DomainsPage'),
-    page('/domains/$domain', () => import('../pages/users/details/domain-page.tsx'), 'DomainPage'),
+    page('/external-users/$address', () => import('#ui/pages/users/details/address-page.tsx'), 'AddressPage'),
+    page('/domains', () => import('#ui/pages/users/domains-page.tsx'), 'DomainsPage'),
+    page('/domains/$domain', () => import('#ui/pages/users/details/domain-page.tsx'), 'DomainPage'),
     policy,
-    page('/pdf', () => import('../pages/pdf/pdf-page.tsx'), 'PdfPage'),
-    page('/webmail', () => import('../pages/webmail/webmail-page.tsx'), 'WebmailPage'),
+    page('/pdf', () => import('#ui/pages/pdf/pdf-page.tsx'), 'PdfPage'),
+    page('/webmail', () => import('#ui/pages/webmail/webmail-page.tsx'), 'WebmailPage'),
     section('/mail-flow'),
     queue,
     systemSettings,
     systemSetup,
     reports,
-    page('/mail-flow/cloud', () => import('../pages/mail-flow/cloud/cloud-page.tsx'), 'CloudPage'),
+    page('/mail-flow/cloud', () => import('#ui/pages/mail-flow/cloud/cloud-page.tsx'), 'CloudPage'),
     page(
       '/mail-flow/cloud/$name',
-      () => import('../pages/mail-flow/cloud/cloud-server-page.tsx'),
+      () => import('#ui/pages/mail-flow/cloud/cloud-server-page.tsx'),
       'CloudServerPage',
     ),
     log,
     logDifference,
     logHistory,
-    page('/operators/tokens', () => import('../pages/operators/tokens/tokens-page.tsx'), 'TokensPage'),
-    page('/operators', () => import('../pages/operators/operators-page.tsx'), 'OperatorsPage'),
-    page('/operators/roles', () => import('../pages/operators/roles-page.tsx'), 'RolesPage'),
+    page('/operators/tokens', () => import('#ui/pages/operators/tokens/tokens-page.tsx'), 'TokensPage'),
+    page('/operators', () => import('#ui/pages/operators/operators-page.tsx'), 'OperatorsPage'),
+    page('/operators/roles', () => import('#ui/pages/operators/roles-page.tsx'), 'RolesPage'),
     page(
       '/operators/organisations',
-      () => import('../pages/operators/organisations-page.tsx'),
+      () => import('#ui/pages/operators/organisations-page.tsx'),
       'OrganisationsPage',
     ),
-    page('/cluster', () => import('../pages/cluster/cluster-page.tsx'), 'ClusterPage'),
+    page('/cluster', () => import('#ui/pages/cluster/cluster-page.tsx'), 'ClusterPage'),
     section('/system'),
-    page('/mailbox', () => import('../pages/mailbox/mailbox-page.tsx'), 'MailboxPage'),
+    page('/mailbox', () => import('#ui/pages/mailbox/mailbox-page.tsx'), 'MailboxPage'),
     page(
       '/operators/sign-in',
-      () => import('../pages/operators/sign-in/sign-in-settings-page.tsx'),
+      () => import('#ui/pages/operators/sign-in/sign-in-settings-page.tsx'),
       'SignInSettingsPage',
     ),
-    page('/password', () => import('../auth/account-page.tsx'), 'AccountPage'),
+    page('/password', () => import('#ui/auth/account-page.tsx'), 'AccountPage'),
   ]),
   pathParamsAllowedCharacters: ['@'],
   defaultPreload: 'intent',

@@ -4,9 +4,9 @@ import { IconSearch } from '@tabler/icons-react';
 import { useNavigate } from '@tanstack/react-router';
 import { type KeyboardEvent, useEffect, useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { Dialog } from '../components/dialog.tsx';
-import { Notice } from '../components/notice.tsx';
-import { Caption } from '../components/text.tsx';
+import { Dialog } from '#ui/components/dialog.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { Caption } from '#ui/components/text.tsx';
 import { type SearchResult, useSearchResults } from './search-results.ts';
 import './search.css';
 

@@ -1,7 +1,7 @@
 /** The operator's view of the list of pages: what their role is offered, and where they are. */
 import { type LinkProps, useRouterState } from '@tanstack/react-router';
-import { VIEWED_AT } from '../api/past.ts';
-import { useSession } from '../auth/use-session.ts';
+import { VIEWED_AT } from '#ui/api/past.ts';
+import { useSession } from '#ui/auth/use-session.ts';
 import { MENU, type MenuItem, type Page, pageAt } from './navigation.ts';
 
 export function useIsOffered(): (page: Page) => boolean {

@@ -3,11 +3,11 @@ import { Button, PasswordInput, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { type ChangeEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../api/client.ts';
-import { SecondaryButton } from '../components/buttons.tsx';
-import { StackForm } from '../components/forms.tsx';
-import { ErrorNotice, Notice } from '../components/notice.tsx';
-import { BodyText } from '../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { StackForm } from '#ui/components/forms.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { BodyText } from '#ui/components/text.tsx';
 import { signWithPasskey, supportsPasskeys } from './passkeys.ts';
 
 type SignInResult = Awaited<ReturnType<typeof api.session.signIn.mutate | typeof api.session.confirm.mutate>>;

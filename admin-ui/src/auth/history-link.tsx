@@ -3,7 +3,7 @@ import { ActionIcon } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import type { api } from '../api/client.ts';
+import type { api } from '#ui/api/client.ts';
 import { useCan } from './use-session.ts';
 
 export type HistorySubject = Parameters<typeof api.audit.history.query>[0];

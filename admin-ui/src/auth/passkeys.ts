@@ -5,8 +5,8 @@ import {
   startAuthentication,
   startRegistration,
 } from '@simplewebauthn/browser';
-import { api } from '../api/client.ts';
-import { TextError } from '../api/error-text.ts';
+import { api } from '#ui/api/client.ts';
+import { TextError } from '#ui/api/error-text.ts';
 
 const ALGORITHMS = [-7, -8, -257]; // ES256, EdDSA, RS256 (COSE)
 

@@ -2,9 +2,9 @@
 import { Button, PasswordInput, Stack } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../api/client.ts';
-import { ErrorNotice } from '../components/notice.tsx';
-import { useForm } from '../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 const PASSWORD_CHARS_MIN = 12; // The server's limit, checked here for earlier feedback.
 

@@ -2,8 +2,8 @@
  * The round trip to the identity provider. The ticket stays in this browser, so an attacker cannot inject another
  * user's sign-in.
  */
-import { api } from '../api/client.ts';
-import { TextError } from '../api/error-text.ts';
+import { api } from '#ui/api/client.ts';
+import { TextError } from '#ui/api/error-text.ts';
 
 const STORAGE_KEY = 'sealgate-provider';
 

@@ -2,8 +2,8 @@
 import { Anchor, Center, Loader, Stack, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { ErrorNotice, Notice } from '../components/notice.tsx';
-import { RevealedSecret } from '../components/revealed-secret.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { finishProviderRedirect } from './provider-redirect.ts';
 
 export default function ProviderReturnPage({ query }: { query: string }) {

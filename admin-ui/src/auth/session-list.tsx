@@ -2,13 +2,13 @@
 
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { api } from '../api/client.ts';
-import { runForEach } from '../components/bulk-action.ts';
-import { DangerButton } from '../components/buttons.tsx';
-import { formatDateTime } from '../components/format.tsx';
-import { DataTable } from '../components/lists.tsx';
-import { Hint, StatusBadge } from '../components/text.tsx';
-import { toast } from '../components/toast.tsx';
+import type { api } from '#ui/api/client.ts';
+import { runForEach } from '#ui/components/bulk-action.ts';
+import { DangerButton } from '#ui/components/buttons.tsx';
+import { formatDateTime } from '#ui/components/format.tsx';
+import { DataTable } from '#ui/components/lists.tsx';
+import { Hint, StatusBadge } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
 
 export type SessionRow = Awaited<ReturnType<typeof api.signIn.sessions.query>>[number] & {
   readonly isThis?: boolean;

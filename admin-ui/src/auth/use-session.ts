@@ -2,10 +2,10 @@
 
 import { useQuery } from '@tanstack/react-query';
 import { createContext, useContext } from 'react';
-import { api } from '../api/client.ts';
-import { forgetSession, SESSION_KEY } from '../api/query-client.ts';
-import type { SessionState } from '../api/types.ts';
-import { setTimeZone } from '../components/time-zone.ts';
+import { api } from '#ui/api/client.ts';
+import { forgetSession, SESSION_KEY } from '#ui/api/query-client.ts';
+import type { SessionState } from '#ui/api/types.ts';
+import { setTimeZone } from '#ui/components/time-zone.ts';
 import { forgetUnsavedEdits } from './unsaved-edits.ts';
 
 export function useSessionQuery() {

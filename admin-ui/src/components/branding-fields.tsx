@@ -3,7 +3,7 @@
 import { Button, FileButton, Group, SimpleGrid, Textarea, TextInput } from '@mantine/core';
 import { type ChangeEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import type { MailLanguage, PdfTemplate } from '../api/types.ts';
+import type { MailLanguage, PdfTemplate } from '#ui/api/types.ts';
 import { type FieldProps, TextField } from './fields.tsx';
 import { fileAsBase64 } from './files.ts';
 import { toastError } from './toast.tsx';

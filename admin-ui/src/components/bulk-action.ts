@@ -1,8 +1,8 @@
 /** Runs an action on each selected row and reports how many succeeded. */
 
 import i18next from 'i18next';
-import { isApiError } from '../api/client.ts';
-import { errorText } from '../api/error-text.ts';
+import { isApiError } from '#ui/api/client.ts';
+import { errorText } from '#ui/api/error-text.ts';
 import { toast } from './toast.tsx';
 
 const FAILURES_SHOWN = 3;

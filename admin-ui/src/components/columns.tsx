@@ -1,6 +1,6 @@
 /** The kinds of table column that recur on many pages. */
 import { useTranslation } from 'react-i18next';
-import { viewedNowMs } from '../api/past.ts';
+import { viewedNowMs } from '#ui/api/past.ts';
 import { Time } from './format.tsx';
 import type { Column } from './list-view.ts';
 import { StatusBadge, type Tone } from './text.tsx';

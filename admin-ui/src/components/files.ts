@@ -1,6 +1,6 @@
 /** Downloads and reads files, converting from and to the base64 that the API uses. */
-import type { api } from '../api/client.ts';
-import { TextError } from '../api/error-text.ts';
+import type { api } from '#ui/api/client.ts';
+import { TextError } from '#ui/api/error-text.ts';
 
 type Exported = Awaited<ReturnType<typeof api.certificates.export.query>>;
 

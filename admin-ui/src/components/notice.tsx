@@ -4,8 +4,8 @@ import { Text } from '@mantine/core';
 import { IconAlertTriangle, IconCircleCheck, IconInfoCircle } from '@tabler/icons-react';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
-import { isApiError } from '../api/client.ts';
-import { errorText } from '../api/error-text.ts';
+import { isApiError } from '#ui/api/client.ts';
+import { errorText } from '#ui/api/error-text.ts';
 import type { Tone } from './text.tsx';
 
 const ICONS = {

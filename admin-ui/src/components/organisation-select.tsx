@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { organisationsQuery } from '../api/queries.ts';
+import { organisationsQuery } from '#ui/api/queries.ts';
 import { type FieldProps, SelectField } from './fields.tsx';
 
 /** The value is empty if no organisation is selected. */

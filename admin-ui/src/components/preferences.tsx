@@ -3,7 +3,7 @@
 import { NativeSelect, SegmentedControl, useMantineColorScheme, VisuallyHidden } from '@mantine/core';
 import { IconDeviceDesktop, IconMoon, IconSun } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
-import { LANGUAGES, type Language, setLanguage } from '../locale/languages.ts';
+import { LANGUAGES, type Language, setLanguage } from '#ui/locale/languages.ts';
 import { toastError } from './toast.tsx';
 
 export function ColourSchemeSwitch() {

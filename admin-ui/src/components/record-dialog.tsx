@@ -2,7 +2,7 @@
 import { Checkbox, NativeSelect, NumberInput, SimpleGrid, Textarea, TextInput } from '@mantine/core';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { TextError } from '../api/error-text.ts';
+import { TextError } from '#ui/api/error-text.ts';
 import { ReasonDialog } from './form-dialog.tsx';
 import {
   type ConfigRecord,

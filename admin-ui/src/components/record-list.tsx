@@ -2,7 +2,7 @@
 import { Group } from '@mantine/core';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { TextError } from '../api/error-text.ts';
+import { TextError } from '#ui/api/error-text.ts';
 import { AddButton, RowButton } from './buttons.tsx';
 import { SelectField } from './fields.tsx';
 import { ReasonDialog } from './form-dialog.tsx';

@@ -3,8 +3,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../api/client.ts';
-import type { MailLanguage } from '../api/types.ts';
+import { api } from '#ui/api/client.ts';
+import type { MailLanguage } from '#ui/api/types.ts';
 import { type FieldProps, SelectField } from './fields.tsx';
 import { Surface } from './layout.tsx';
 import { QueryResult } from './query-result.tsx';

@@ -2,8 +2,8 @@
 import { type QueryKey, useMutation } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { isApiError } from '../api/client.ts';
-import { invalidate } from '../api/query-client.ts';
+import { isApiError } from '#ui/api/client.ts';
+import { invalidate } from '#ui/api/query-client.ts';
 import { toast } from './toast.tsx';
 
 export interface ActionEffects {

@@ -2,8 +2,8 @@
 import { type UseFormReturnType, useForm as useMantineForm } from '@mantine/form';
 import i18next from 'i18next';
 import type { ChangeEvent } from 'react';
-import { isApiError } from '../api/client.ts';
-import { invalidText } from '../api/invalid-text.ts';
+import { isApiError } from '#ui/api/client.ts';
+import { invalidText } from '#ui/api/invalid-text.ts';
 
 /** The name of a value, or `parent.child` for one that is nested. */
 type Path<Values> = Values extends unknown

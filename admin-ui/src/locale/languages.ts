@@ -5,7 +5,7 @@
 import { CATALOGUES, START_PREFIXES } from 'virtual:texts';
 import i18next from 'i18next';
 import { initReactI18next } from 'react-i18next';
-import { orMissingFile, reloadWhenReachable } from '../api/missing-file.ts';
+import { orMissingFile, reloadWhenReachable } from '#ui/api/missing-file.ts';
 
 export const LANGUAGES = { en: 'English', de: 'Deutsch', nl: 'Nederlands' } as const;
 export type Language = keyof typeof LANGUAGES;

@@ -19,7 +19,9 @@ function arrowsOf(files: readonly { readonly path: string; readonly text: string
   for (const { path, text } of files) {
     const from = dirname(path);
     for (const [, name = ''] of text.matchAll(IMPORTED)) {
-      const to = dirname(name.startsWith('#') ? name.slice(1) : join(from, name));
+      const to = dirname(
+        name.startsWith('#') ? name.slice(1).replace(/^ui\//, 'admin-ui/src/') : join(from, name),
+      );
       if (to === from) continue;
       arrows.set(from, (arrows.get(from) ?? new Map()).set(to, path));
     }

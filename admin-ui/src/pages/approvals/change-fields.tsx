@@ -2,8 +2,8 @@
 import { Box, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { formatDateTime } from '../../components/format.tsx';
-import { Caption, LongText, StatusBadge } from '../../components/text.tsx';
+import { formatDateTime } from '#ui/components/format.tsx';
+import { Caption, LongText, StatusBadge } from '#ui/components/text.tsx';
 import { translateRulePhrase } from './change-phrases.ts';
 
 interface Line {

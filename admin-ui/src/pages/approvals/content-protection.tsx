@@ -4,15 +4,15 @@ import { Button, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api, isApiError } from '../../api/client.ts';
-import { approvalPolicyQuery } from '../../api/queries.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
-import { Surface } from '../../components/layout.tsx';
-import { TextLink } from '../../components/links.tsx';
-import { Notice } from '../../components/notice.tsx';
-import { BodyText, StatusBadge } from '../../components/text.tsx';
-import { toast } from '../../components/toast.tsx';
+import { api, isApiError } from '#ui/api/client.ts';
+import { approvalPolicyQuery } from '#ui/api/queries.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { BodyText, StatusBadge } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
 
 /** `isOffer` is for the setup wizard, which shows it only while it is off. */
 export function ContentProtectionCard({ isOffer = false }: { isOffer?: boolean }) {

@@ -5,13 +5,13 @@ import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
 import { useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { RowButton } from '../../components/buttons.tsx';
-import { EmptyList, PageHeader } from '../../components/layout.tsx';
-import { PointInTimeFields, ReplayProgress } from '../../components/point-in-time.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import { fromWallTime, toWallTime } from '../../components/time-zone.ts';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { RowButton } from '#ui/components/buttons.tsx';
+import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
+import { PointInTimeFields, ReplayProgress } from '#ui/components/point-in-time.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { fromWallTime, toWallTime } from '#ui/components/time-zone.ts';
+import { useForm } from '#ui/components/use-form.ts';
 import { DifferenceTable } from './difference-table.tsx';
 
 const RETRY_MS = 100; // The server already waits a second before it reports that it is still reading.

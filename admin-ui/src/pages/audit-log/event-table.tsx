@@ -4,15 +4,15 @@ import { Anchor, DataList, Group } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
-import { urlAt } from '../../api/past.ts';
-import type { AuditRow } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { Time } from '../../components/format.tsx';
-import { Surface } from '../../components/layout.tsx';
-import { TextLink } from '../../components/links.tsx';
-import type { Column } from '../../components/list-view.ts';
-import { SidePanel } from '../../components/side-panel.tsx';
-import { Fact, StatusBadge } from '../../components/text.tsx';
+import { urlAt } from '#ui/api/past.ts';
+import type { AuditRow } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { Time } from '#ui/components/format.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { SidePanel } from '#ui/components/side-panel.tsx';
+import { Fact, StatusBadge } from '#ui/components/text.tsx';
 import { actorName, eventSubject, eventTitle } from './event-text.ts';
 
 /** Such as “User added: alice@example.org”. */

@@ -1,6 +1,6 @@
 /** Puts events into words: who acted, and what happened to which item. */
 import type { TFunction } from 'i18next';
-import type { AuditRow } from '../../api/types.ts';
+import type { AuditRow } from '#ui/api/types.ts';
 
 const LONG_ID = /\b([0-9a-f]{8})(?:[0-9a-f]{24,}|(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})\b/gi;
 /** Streams that exist once, or whose ID means nothing to a reader. */

@@ -3,13 +3,13 @@ import { Button, NativeSelect, TextInput } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import type { HistorySubject } from '../../auth/history-link.tsx';
-import { InlineForm } from '../../components/forms.tsx';
-import { EmptyList, PageHeader } from '../../components/layout.tsx';
-import { TextLink } from '../../components/links.tsx';
-import { OrganisationSelect } from '../../components/organisation-select.tsx';
-import { BodyText } from '../../components/text.tsx';
-import { useForm } from '../../components/use-form.ts';
+import type { HistorySubject } from '#ui/auth/history-link.tsx';
+import { InlineForm } from '#ui/components/forms.tsx';
+import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { OrganisationSelect } from '#ui/components/organisation-select.tsx';
+import { BodyText } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 import { HistoryTable } from './history-table.tsx';
 
 const SUBJECT_KINDS: readonly HistorySubject['of'][] = [

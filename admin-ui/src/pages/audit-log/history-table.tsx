@@ -3,17 +3,17 @@ import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { HistorySubject } from '../../auth/history-link.tsx';
-import { useSession } from '../../auth/use-session.ts';
-import { EmptyList } from '../../components/layout.tsx';
-import { DataTable } from '../../components/lists.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import { Hint } from '../../components/text.tsx';
-import { DraftDiff } from '../policy/draft-diff.tsx';
+import { api } from '#ui/api/client.ts';
+import type { HistorySubject } from '#ui/auth/history-link.tsx';
+import { useSession } from '#ui/auth/use-session.ts';
+import { EmptyList } from '#ui/components/layout.tsx';
+import { DataTable } from '#ui/components/lists.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { Hint } from '#ui/components/text.tsx';
+import { DraftDiff } from '#ui/pages/policy/draft-diff.tsx';
 import { EventPanel, eventColumns } from './event-table.tsx';
 import { eventTitle } from './event-text.ts';
-import '../policy/policy.css';
+import '#ui/pages/policy/policy.css';
 
 type Row = Awaited<ReturnType<typeof api.audit.history.query>>[number];
 

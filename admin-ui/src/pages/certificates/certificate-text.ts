@@ -1,6 +1,6 @@
 /** Formats the details of certificates and keys for display. */
 import type { TFunction } from 'i18next';
-import { formatDate } from '../../components/format.tsx';
+import { formatDate } from '#ui/components/format.tsx';
 
 /** The common name of a distinguished name. Any other text is returned unchanged. */
 export const shortName = (name: string): string => /(?:^|,\s*)CN=([^,]+)/.exec(name)?.[1] ?? name;

@@ -1,13 +1,13 @@
 /** Asks for the reason to trust, distrust, renew or revoke a certificate or key, or to export its revocation certificate. */
 import { Checkbox, Select } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { CertificateRow } from '../../api/types.ts';
-import { saveFile } from '../../components/files.ts';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { LongText } from '../../components/text.tsx';
-import { toast } from '../../components/toast.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { CertificateRow } from '#ui/api/types.ts';
+import { saveFile } from '#ui/components/files.ts';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { LongText } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 import { formatFingerprint } from './certificate-text.ts';
 import { reportHolds } from './report-holds.ts';
 

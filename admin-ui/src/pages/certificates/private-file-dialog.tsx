@@ -2,15 +2,15 @@
 import { PasswordInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { approvalPolicyQuery, approvalsQuery } from '../../api/queries.ts';
-import { invalidate } from '../../api/query-client.ts';
-import { saveFile } from '../../components/files.ts';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { TextLink } from '../../components/links.tsx';
-import { Notice } from '../../components/notice.tsx';
-import { toast } from '../../components/toast.tsx';
-import { useApprovalRedirect } from '../../components/use-action.ts';
-import { useForm } from '../../components/use-form.ts';
+import { approvalPolicyQuery, approvalsQuery } from '#ui/api/queries.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import { saveFile } from '#ui/components/files.ts';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { toast } from '#ui/components/toast.tsx';
+import { useApprovalRedirect } from '#ui/components/use-action.ts';
+import { useForm } from '#ui/components/use-form.ts';
 
 const PASSWORD_CHARS_MIN = 8; // The server's minimum for a private key file.
 

@@ -1,8 +1,8 @@
 /** Reports what became of the queued messages that are encrypted to a revoked or distrusted key. */
 
 import i18next from 'i18next';
-import type { api } from '../../api/client.ts';
-import { toast } from '../../components/toast.tsx';
+import type { api } from '#ui/api/client.ts';
+import { toast } from '#ui/components/toast.tsx';
 
 export type KeyHolds = Awaited<ReturnType<typeof api.certificates.revoke.mutate>>;
 

@@ -3,11 +3,11 @@
 import { Group, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { ImportReport } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { certificateLink, TextLink } from '../../components/links.tsx';
-import { Caption, ItemTitle, LongText, StatusBadge, type Tone } from '../../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import type { ImportReport } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { certificateLink, TextLink } from '#ui/components/links.tsx';
+import { Caption, ItemTitle, LongText, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { formatFingerprint, formatValidity } from './certificate-text.ts';
 import { noteText } from './note-text.ts';
 import { TrustButton } from './trust-button.tsx';

@@ -2,11 +2,11 @@
 import { TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
-import { saveFile } from '../../components/files.ts';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { saveFile } from '#ui/components/files.ts';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 import { ImportDialog } from './import-dialog.tsx';
 
 /** If `address` is empty, the operator enters it. */

@@ -3,10 +3,10 @@
 import { Text } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { runForEach } from '../../components/bulk-action.ts';
-import { DangerButton, RowButton } from '../../components/buttons.tsx';
-import { dialogTexts, ReasonButton, ReasonDialog } from '../../components/form-dialog.tsx';
-import { BodyText, LongText } from '../../components/text.tsx';
+import { runForEach } from '#ui/components/bulk-action.ts';
+import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
+import { dialogTexts, ReasonButton, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { BodyText, LongText } from '#ui/components/text.tsx';
 import { formatFingerprint, shortName } from './certificate-text.ts';
 import { type KeyHolds, reportHolds } from './report-holds.ts';
 

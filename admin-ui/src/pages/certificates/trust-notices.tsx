@@ -2,10 +2,10 @@
 
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { TextLink } from '../../components/links.tsx';
-import { ErrorNotice, Notice } from '../../components/notice.tsx';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { TextLink } from '#ui/components/links.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { discoveryQuery, publicRootsQuery, undecidedQuery } from './trust-queries.ts';
 
 function LinkNotice({

@@ -1,5 +1,5 @@
 /** The queries behind the pages with trust decisions, which other pages summarise. */
-import { api } from '../../api/client.ts';
+import { api } from '#ui/api/client.ts';
 
 export const publicRootsQuery = {
   queryKey: ['certificates', 'public-roots'],

@@ -1,6 +1,6 @@
 /** Procedures such as `certificates.setTrust` serve both users' keys and CAs, which belong to different roles. */
-import type { CertificateRow } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
+import type { CertificateRow } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
 
 /** Returns a check for whether the operator's roles cover this kind of certificate. */
 export function useMayChange(): (kind: CertificateRow['kind']) => boolean {

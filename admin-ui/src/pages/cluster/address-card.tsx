@@ -5,16 +5,16 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { ServiceAddressStatus } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { RowButton, SecondaryButton } from '../../components/buttons.tsx';
-import { Card } from '../../components/layout.tsx';
-import { DataTable } from '../../components/lists.tsx';
-import { Notice } from '../../components/notice.tsx';
-import { LoadFailure } from '../../components/query-result.tsx';
-import { BodyText, LongText, RowTitle, StatusBadge } from '../../components/text.tsx';
-import { RestartNotice, useSettings } from '../system/settings/settings-change.tsx';
+import { api } from '#ui/api/client.ts';
+import type { ServiceAddressStatus } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { DataTable } from '#ui/components/lists.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { LoadFailure } from '#ui/components/query-result.tsx';
+import { BodyText, LongText, RowTitle, StatusBadge } from '#ui/components/text.tsx';
+import { RestartNotice, useSettings } from '#ui/pages/system/settings/settings-change.tsx';
 import {
   AddressDialog,
   GatewayAddressDialog,

@@ -3,16 +3,16 @@
 import { Code, Group, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { invalidate } from '../../api/query-client.ts';
-import type { MasterKeyStatus } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { CopyTextButton, SecondaryButton } from '../../components/buttons.tsx';
-import { dialogTexts, ReasonButton } from '../../components/form-dialog.tsx';
-import { Card } from '../../components/layout.tsx';
-import { Notice } from '../../components/notice.tsx';
-import { LoadFailure } from '../../components/query-result.tsx';
-import { BodyText, Hint } from '../../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import type { MasterKeyStatus } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { CopyTextButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { dialogTexts, ReasonButton } from '#ui/components/form-dialog.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { LoadFailure } from '#ui/components/query-result.tsx';
+import { BodyText, Hint } from '#ui/components/text.tsx';
 
 const REFRESH_MS = 5_000;
 const MOVING_POLL_MS = 1_000;

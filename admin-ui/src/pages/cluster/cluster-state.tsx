@@ -1,7 +1,7 @@
 /** The state of the cluster and its members, as the Cluster page and the overview show it. */
 import { useTranslation } from 'react-i18next';
-import type { ClusterCondition, MemberSummary } from '../../api/types.ts';
-import { StatusBadge, type Tone } from '../../components/text.tsx';
+import type { ClusterCondition, MemberSummary } from '#ui/api/types.ts';
+import { StatusBadge, type Tone } from '#ui/components/text.tsx';
 
 export const CONDITION_TONES: Readonly<Record<ClusterCondition, Tone>> = {
   well: 'good',

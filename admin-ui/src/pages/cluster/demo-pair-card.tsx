@@ -1,9 +1,9 @@
 /** Points the operator of a standalone gateway to the command that shows a failover. */
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { CopyTextButton } from '../../components/buttons.tsx';
-import { Card } from '../../components/layout.tsx';
-import { BodyText } from '../../components/text.tsx';
+import { CopyTextButton } from '#ui/components/buttons.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { BodyText } from '#ui/components/text.tsx';
 
 const COMMANDS = [
   { where: 'clone', command: 'npm run pair' },

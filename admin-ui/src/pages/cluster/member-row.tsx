@@ -6,11 +6,11 @@
 import { IconArrowsExchange, IconReplace, IconTransferOut, IconTrash } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { ClusterMember } from '../../api/types.ts';
-import { formatNumber } from '../../components/format.tsx';
-import type { Column } from '../../components/list-view.ts';
-import { RowMenu } from '../../components/row-menu.tsx';
-import { Caption } from '../../components/text.tsx';
+import type { ClusterMember } from '#ui/api/types.ts';
+import { formatNumber } from '#ui/components/format.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { RowMenu } from '#ui/components/row-menu.tsx';
+import { Caption } from '#ui/components/text.tsx';
 import { PresenceBadge, presenceOf } from './cluster-state.tsx';
 
 export function memberColumns(members: readonly ClusterMember[], t: TFunction): Column<ClusterMember>[] {

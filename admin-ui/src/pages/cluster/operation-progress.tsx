@@ -4,9 +4,9 @@ import { List, Timeline } from '@mantine/core';
 import { IconCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { BodyText, Hint, LongText } from '../../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { BodyText, Hint, LongText } from '#ui/components/text.tsx';
 
 export function StepList({ steps }: { steps: readonly string[] }) {
   return (

@@ -5,14 +5,14 @@
 import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { ClusterReplacement, ClusterStatus, ReplacementStage } from '../../api/types.ts';
-import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
-import { Dialog } from '../../components/dialog.tsx';
-import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { BodyText, Hint } from '../../components/text.tsx';
-import { useAction } from '../../components/use-action.ts';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { ClusterReplacement, ClusterStatus, ReplacementStage } from '#ui/api/types.ts';
+import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
+import { Dialog } from '#ui/components/dialog.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { BodyText, Hint } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { useForm } from '#ui/components/use-form.ts';
 import { DrainProgress, StepTimeline } from './operation-progress.tsx';
 import { JoinToken } from './token-dialog.tsx';
 

@@ -1,11 +1,11 @@
 /** Hands the voter role of a pair to its standby. */
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { ClusterMember, ClusterStatus } from '../../api/types.ts';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { Notice } from '../../components/notice.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
+import { api } from '#ui/api/client.ts';
+import type { ClusterMember, ClusterStatus } from '#ui/api/types.ts';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
 import { StepList } from './operation-progress.tsx';
 
 const STEPS = ['copy', 'swap', 'pause'] as const;

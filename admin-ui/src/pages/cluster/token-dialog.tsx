@@ -2,15 +2,15 @@
 import { Button, Group, Radio, Stack, Textarea } from '@mantine/core';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { ClusterToken } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { CopyTextButton } from '../../components/buttons.tsx';
-import { FormDialog, singleLine } from '../../components/form-dialog.tsx';
-import { formatDateTime } from '../../components/format.tsx';
-import { Notice } from '../../components/notice.tsx';
-import { BodyText } from '../../components/text.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { ClusterToken } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { CopyTextButton } from '#ui/components/buttons.tsx';
+import { FormDialog, singleLine } from '#ui/components/form-dialog.tsx';
+import { formatDateTime } from '#ui/components/format.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { BodyText } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 type TokenRequest = Parameters<typeof api.cluster.token.mutate>[0];
 type TokenRole = NonNullable<TokenRequest['role']>;

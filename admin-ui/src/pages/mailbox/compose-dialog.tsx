@@ -1,10 +1,10 @@
 /** A message that the user writes, to see what the rules do with it. */
 import { FileInput, Textarea, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { fileAsBase64 } from '../../components/files.ts';
-import { dialogTexts, FormDialog } from '../../components/form-dialog.tsx';
-import { splitList, useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { fileAsBase64 } from '#ui/components/files.ts';
+import { dialogTexts, FormDialog } from '#ui/components/form-dialog.tsx';
+import { splitList, useForm } from '#ui/components/use-form.ts';
 
 interface ComposeDialogProps {
   readonly opened: boolean;

@@ -1,8 +1,8 @@
 /** What a captured message is: its protection or, if the gateway wrote it, its purpose. */
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { MailboxRow } from '../../api/types.ts';
-import { StatusBadge, type Tone } from '../../components/text.tsx';
+import type { MailboxRow } from '#ui/api/types.ts';
+import { StatusBadge, type Tone } from '#ui/components/text.tsx';
 
 const PROTECTION_TONES: Record<MailboxRow['protection'], Tone> = {
   'smime-encrypted': 'good',

@@ -3,14 +3,14 @@ import { Anchor, Button, Group, Text } from '@mantine/core';
 import { IconPaperclip } from '@tabler/icons-react';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { MailboxMail } from '../../api/types.ts';
-import { actionProps, RowButton } from '../../components/buttons.tsx';
-import { saveFile } from '../../components/files.ts';
-import { formatBytes } from '../../components/format.tsx';
-import { ErrorNotice } from '../../components/notice.tsx';
-import { Caption, LongText } from '../../components/text.tsx';
-import { useAction } from '../../components/use-action.ts';
+import { api } from '#ui/api/client.ts';
+import type { MailboxMail } from '#ui/api/types.ts';
+import { actionProps, RowButton } from '#ui/components/buttons.tsx';
+import { saveFile } from '#ui/components/files.ts';
+import { formatBytes } from '#ui/components/format.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { Caption, LongText } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
 
 /** Captured, so that `split` puts the URLs at the odd positions. Punctuation at the end belongs to the sentence. */
 const URL_IN_TEXT = /(https?:\/\/[^\s<>"]*[^\s<>".,;:!?)])/;

@@ -1,10 +1,10 @@
 /** The TLS of each connection over which a message travelled. */
 import { useTranslation } from 'react-i18next';
-import type { MessageTrace } from '../../api/types.ts';
-import { Surface } from '../../components/layout.tsx';
-import type { Column } from '../../components/list-view.ts';
-import { Table } from '../../components/table.tsx';
-import { Caption, LongText, StatusBadge } from '../../components/text.tsx';
+import type { MessageTrace } from '#ui/api/types.ts';
+import { Surface } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { Table } from '#ui/components/table.tsx';
+import { Caption, LongText, StatusBadge } from '#ui/components/text.tsx';
 
 type Hop = MessageTrace['hops'][number];
 

@@ -1,8 +1,8 @@
 /** The server's last reply, or the operator's last action. The timeline lists the earlier ones. */
 import { useTranslation } from 'react-i18next';
-import type { CopyTrace } from '../../api/types.ts';
-import { formatDateTime } from '../../components/format.tsx';
-import { Caption, LongText, MonoText } from '../../components/text.tsx';
+import type { CopyTrace } from '#ui/api/types.ts';
+import { formatDateTime } from '#ui/components/format.tsx';
+import { Caption, LongText, MonoText } from '#ui/components/text.tsx';
 import { describeManualAction } from './message-row.tsx';
 
 export function LastAttempt({ attempts }: { attempts: CopyTrace['attempts'] }) {

@@ -12,15 +12,15 @@ import { useMutation } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { isApiError } from '../../api/client.ts';
-import { invalidate } from '../../api/query-client.ts';
-import { RowButton } from '../../components/buttons.tsx';
-import { TextField } from '../../components/fields.tsx';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { formatNumber } from '../../components/format.tsx';
-import { RowMenu } from '../../components/row-menu.tsx';
-import { toast, toastError } from '../../components/toast.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { isApiError } from '#ui/api/client.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import { RowButton } from '#ui/components/buttons.tsx';
+import { TextField } from '#ui/components/fields.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { formatNumber } from '#ui/components/format.tsx';
+import { RowMenu } from '#ui/components/row-menu.tsx';
+import { toast, toastError } from '#ui/components/toast.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 import { actOnWaiting, FINDINGS, type MessageAction, type Waiting } from './waiting-messages.ts';
 
 const TEXT_CHARS_MAX = 300; // The server's limit.

@@ -7,11 +7,11 @@ import {
   IconLockOpen,
 } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
-import type { MessagePage, MessageRow, RejectionRow } from '../../api/types.ts';
-import { formatDateTime, formatNumber, formatTime } from '../../components/format.tsx';
-import type { Column } from '../../components/list-view.ts';
-import { StatusBadge } from '../../components/text.tsx';
-import { toWallTime } from '../../components/time-zone.ts';
+import type { MessagePage, MessageRow, RejectionRow } from '#ui/api/types.ts';
+import { formatDateTime, formatNumber, formatTime } from '#ui/components/format.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { StatusBadge } from '#ui/components/text.tsx';
+import { toWallTime } from '#ui/components/time-zone.ts';
 import { describeGateway, describeProtection } from './message-row.tsx';
 import { MessageStatusBadge, statusLabel } from './status-badge.tsx';
 import './tracking.css';

@@ -4,10 +4,10 @@ import { useDebouncedCallback } from '@mantine/hooks';
 import { getRouteApi } from '@tanstack/react-router';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { RowButton, SubtleButton } from '../../components/buttons.tsx';
-import { type FieldProps, TextField } from '../../components/fields.tsx';
-import { TableFilter, TableSearch } from '../../components/lists.tsx';
-import { fromWallTime, toWallTime } from '../../components/time-zone.ts';
+import { RowButton, SubtleButton } from '#ui/components/buttons.tsx';
+import { type FieldProps, TextField } from '#ui/components/fields.tsx';
+import { TableFilter, TableSearch } from '#ui/components/lists.tsx';
+import { fromWallTime, toWallTime } from '#ui/components/time-zone.ts';
 
 const DEBOUNCE_MS = 250;
 

@@ -2,8 +2,8 @@
 
 import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { PageHeader } from '../../components/layout.tsx';
-import { TextLink } from '../../components/links.tsx';
+import { PageHeader } from '#ui/components/layout.tsx';
+import { TextLink } from '#ui/components/links.tsx';
 import { MessageDetails } from './message-details.tsx';
 
 const route = getRouteApi('/mails/$spoolId');

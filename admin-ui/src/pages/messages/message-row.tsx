@@ -1,8 +1,8 @@
 /** Descriptions and notices that the message tables and the trace share. */
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { MessagePage, MessageRow } from '../../api/types.ts';
-import { Notice } from '../../components/notice.tsx';
+import type { MessagePage, MessageRow } from '#ui/api/types.ts';
+import { Notice } from '#ui/components/notice.tsx';
 import { signatureState } from './signature-badge.tsx';
 
 /** The gateways that handled the message. Empty for a standalone gateway. */

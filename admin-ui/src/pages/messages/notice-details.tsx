@@ -3,10 +3,10 @@
 import { Group } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { MessageTrace, RecipientTrace } from '../../api/types.ts';
-import { Card } from '../../components/layout.tsx';
-import { TextLink } from '../../components/links.tsx';
-import { RowTitle } from '../../components/text.tsx';
+import type { MessageTrace, RecipientTrace } from '#ui/api/types.ts';
+import { Card } from '#ui/components/layout.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { RowTitle } from '#ui/components/text.tsx';
 import { LastAttempt } from './last-attempt.tsx';
 import { QueuedActions } from './queued-actions.tsx';
 import { MessageStatusBadge } from './status-badge.tsx';

@@ -1,5 +1,5 @@
 /** The queue and the quarantine know only a message's envelope. The other columns come from its trace. */
-import { api } from '../../api/client.ts';
+import { api } from '#ui/api/client.ts';
 import type { TrackedMessage } from './message-columns.tsx';
 
 const IDS_PER_CALL = 100; // The server's limit.

@@ -2,13 +2,13 @@
 import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
-import { dialogTexts, ReasonButton } from '../../components/form-dialog.tsx';
-import { Surface } from '../../components/layout.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import { BodyText } from '../../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { dialogTexts, ReasonButton } from '#ui/components/form-dialog.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { BodyText } from '#ui/components/text.tsx';
 
 export const previewSettingsQuery = {
   queryKey: ['preview-settings'],

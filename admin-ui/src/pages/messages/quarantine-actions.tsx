@@ -1,7 +1,7 @@
 /** The actions on the quarantined parts of a message. */
 import { Group } from '@mantine/core';
-import type { QuarantineRow } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
+import type { QuarantineRow } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
 import { ActionButtons, quarantineActions, useMessageActions } from './message-actions.tsx';
 
 export function QuarantineActions({ mails: quarantined }: { mails: readonly QuarantineRow[] }) {

@@ -2,14 +2,14 @@
 
 import { IconMailCheck } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { capitalised, failureText, reasonText } from '../../api/reasons.ts';
-import type { QuarantineRow } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { RowButton } from '../../components/buttons.tsx';
-import { EmptyState, Surface } from '../../components/layout.tsx';
-import type { Column } from '../../components/list-view.ts';
-import { NoResults } from '../../components/lists.tsx';
+import { api } from '#ui/api/client.ts';
+import { capitalised, failureText, reasonText } from '#ui/api/reasons.ts';
+import type { QuarantineRow } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { RowButton } from '#ui/components/buttons.tsx';
+import { EmptyState, Surface } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { NoResults } from '#ui/components/lists.tsx';
 import { CursorTable, gatewayGaps, useCursorPages } from './cursor-table.tsx';
 import { DigestCard } from './digest-card.tsx';
 import { ActionButtons, quarantineActions, RowActions, useMessageActions } from './message-actions.tsx';

@@ -3,17 +3,17 @@
 import { IconArrowBackUp, IconPlayerPause, IconPlayerPlay, IconTrash } from '@tabler/icons-react';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { QueuedList } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { RowButton } from '../../components/buttons.tsx';
-import { BounceTextField } from '../../components/fields.tsx';
-import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
-import type { Column } from '../../components/list-view.ts';
-import { DataTable } from '../../components/lists.tsx';
-import { RowMenu } from '../../components/row-menu.tsx';
-import { toast } from '../../components/toast.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { QueuedList } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { RowButton } from '#ui/components/buttons.tsx';
+import { BounceTextField } from '#ui/components/fields.tsx';
+import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { DataTable } from '#ui/components/lists.tsx';
+import { RowMenu } from '#ui/components/row-menu.tsx';
+import { toast } from '#ui/components/toast.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 import { exactTime } from './message-columns.tsx';
 
 type Domain = QueuedList['domains'][number];

@@ -2,14 +2,14 @@
 
 import { IconMailCheck, IconWorld } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { QueuedRow } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { RowButton } from '../../components/buttons.tsx';
-import { EmptyState, Surface } from '../../components/layout.tsx';
-import type { Column } from '../../components/list-view.ts';
-import { NoResults } from '../../components/lists.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
+import { api } from '#ui/api/client.ts';
+import type { QueuedRow } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { RowButton } from '#ui/components/buttons.tsx';
+import { EmptyState, Surface } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { NoResults } from '#ui/components/lists.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
 import { CursorTable, GapNotices, gatewayGaps, useCursorPages } from './cursor-table.tsx';
 import { ActionButtons, queueActions, RowActions, useMessageActions } from './message-actions.tsx';
 import { describeRow, exactTime, messageColumns, type TrackedMessage } from './message-columns.tsx';

@@ -1,6 +1,6 @@
 /** The actions on a queued copy of a message. */
 import { Group } from '@mantine/core';
-import { useCan } from '../../auth/use-session.ts';
+import { useCan } from '#ui/auth/use-session.ts';
 import { ActionButtons, queueActions, useMessageActions } from './message-actions.tsx';
 
 interface QueuedActionsProps {

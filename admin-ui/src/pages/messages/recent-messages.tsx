@@ -2,11 +2,11 @@
 import { useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { TextLink } from '../../components/links.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import { Table } from '../../components/table.tsx';
-import { Hint } from '../../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import { TextLink } from '#ui/components/links.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { Table } from '#ui/components/table.tsx';
+import { Hint } from '#ui/components/text.tsx';
 import { describeRow, messageColumns, trackedMessages } from './message-columns.tsx';
 import { UnreachableNotice } from './message-row.tsx';
 

@@ -2,14 +2,14 @@
 import { DataList } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { RejectionRow } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { Time } from '../../components/format.tsx';
-import { TextLink } from '../../components/links.tsx';
-import { Notice } from '../../components/notice.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import { Fact } from '../../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import type { RejectionRow } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { Time } from '#ui/components/format.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { Fact } from '#ui/components/text.tsx';
 import { senderOf, trackedRejection } from './message-columns.tsx';
 import { UnreachableNotice } from './message-row.tsx';
 

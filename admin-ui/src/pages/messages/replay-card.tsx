@@ -1,17 +1,17 @@
 /** Replays the decision for a message with the rules of that time. Shows any differences, and the value that each condition saw. */
 import { Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { resultText } from '../../api/reasons.ts';
-import type { MessageTrace, Replay } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { ActionButton } from '../../components/buttons.tsx';
-import { formatDateTime } from '../../components/format.tsx';
-import { Card } from '../../components/layout.tsx';
-import { Notice } from '../../components/notice.tsx';
-import { BodyText, Hint, ItemTitle, StatusBadge } from '../../components/text.tsx';
-import { useAction } from '../../components/use-action.ts';
-import { EvaluatedRules } from '../policy/evaluated-rules.tsx';
+import { api } from '#ui/api/client.ts';
+import { resultText } from '#ui/api/reasons.ts';
+import type { MessageTrace, Replay } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { ActionButton } from '#ui/components/buttons.tsx';
+import { formatDateTime } from '#ui/components/format.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { BodyText, Hint, ItemTitle, StatusBadge } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { EvaluatedRules } from '#ui/pages/policy/evaluated-rules.tsx';
 
 export function ReplayCard({ mail }: { mail: MessageTrace }) {
   const { t } = useTranslation();

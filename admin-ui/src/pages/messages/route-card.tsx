@@ -1,15 +1,15 @@
 /** Looks up the route for an address in the mailer table of the gateway that serves the UI. */
 import { TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { RouteExplanation } from '../../api/types.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
-import { InlineForm } from '../../components/forms.tsx';
-import { Card } from '../../components/layout.tsx';
-import { ErrorNotice } from '../../components/notice.tsx';
-import { Hint, RowTitle } from '../../components/text.tsx';
-import { useAction } from '../../components/use-action.ts';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { RouteExplanation } from '#ui/api/types.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { InlineForm } from '#ui/components/forms.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { Hint, RowTitle } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { useForm } from '#ui/components/use-form.ts';
 
 export function RouteCard() {
   const { t } = useTranslation();

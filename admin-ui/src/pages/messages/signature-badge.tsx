@@ -1,7 +1,7 @@
 /** The result of a signature check. One that is merely unconfirmed is amber, and a bad one is red. */
 import { useTranslation } from 'react-i18next';
-import type { Verdict } from '../../api/types.ts';
-import { BodyText, StatusBadge, type Tone } from '../../components/text.tsx';
+import type { Verdict } from '#ui/api/types.ts';
+import { BodyText, StatusBadge, type Tone } from '#ui/components/text.tsx';
 
 type SignatureResult = Pick<Verdict, 'signature' | 'unconfirmed'> & { readonly problem?: string | null };
 

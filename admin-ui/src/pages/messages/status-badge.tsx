@@ -1,8 +1,8 @@
 /** The status of a message or of one recipient, as the server determined it. Only a delivered message is green. */
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { MessageRow } from '../../api/types.ts';
-import { StatusBadge, type Tone } from '../../components/text.tsx';
+import type { MessageRow } from '#ui/api/types.ts';
+import { StatusBadge, type Tone } from '#ui/components/text.tsx';
 
 const TONES: Readonly<Record<MessageRow['status'], Tone>> = {
   processing: 'calm',

@@ -4,10 +4,10 @@
  */
 import { List } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { Verdict } from '../../api/types.ts';
-import { formatDateTime } from '../../components/format.tsx';
-import { Card, Surface } from '../../components/layout.tsx';
-import { LongText, StatusBadge, type Tone } from '../../components/text.tsx';
+import type { Verdict } from '#ui/api/types.ts';
+import { formatDateTime } from '#ui/components/format.tsx';
+import { Card, Surface } from '#ui/components/layout.tsx';
+import { LongText, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { SignatureBadge } from './signature-badge.tsx';
 
 const ENCRYPTION: Record<Verdict['encryption'], Tone> = {

@@ -3,10 +3,10 @@
  * releases a message without the rule that quarantined it, `release` applies all rules again, and `stop` holds.
  */
 import type { TFunction } from 'i18next';
-import { api } from '../../api/client.ts';
-import { failureText } from '../../api/reasons.ts';
-import type { QuarantineRow, QueuedRow } from '../../api/types.ts';
-import { toast } from '../../components/toast.tsx';
+import { api } from '#ui/api/client.ts';
+import { failureText } from '#ui/api/reasons.ts';
+import type { QuarantineRow, QueuedRow } from '#ui/api/types.ts';
+import { toast } from '#ui/components/toast.tsx';
 import { appliesToQueued, withSameRule } from './current-parts.ts';
 
 export type MessageAction = 'release' | 'reprocess' | 'retry' | 'resume' | 'hold' | 'bounce' | 'delete';

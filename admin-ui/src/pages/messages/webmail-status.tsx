@@ -3,15 +3,15 @@
 import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { RecipientTrace } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { RowButton } from '../../components/buttons.tsx';
-import { NumberField } from '../../components/fields.tsx';
-import { dialogTexts, ReasonDialog } from '../../components/form-dialog.tsx';
-import { formatDateTime } from '../../components/format.tsx';
-import { Caption, StatusBadge } from '../../components/text.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { RecipientTrace } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { RowButton } from '#ui/components/buttons.tsx';
+import { NumberField } from '#ui/components/fields.tsx';
+import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { formatDateTime } from '#ui/components/format.tsx';
+import { Caption, StatusBadge } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 interface WebmailStatusProps {
   readonly spoolId: string;

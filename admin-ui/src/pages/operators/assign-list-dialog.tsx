@@ -3,11 +3,11 @@
 import { Autocomplete, NativeSelect } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { organisationsQuery } from '../../api/queries.ts';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { organisationName } from '../../components/organisation-select.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { organisationsQuery } from '#ui/api/queries.ts';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { organisationName } from '#ui/components/organisation-select.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 interface AssignListProps {
   /** The organisation that is selected at first. */

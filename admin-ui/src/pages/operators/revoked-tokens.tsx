@@ -1,6 +1,6 @@
 /** Names the API tokens that a password reset has revoked, so that the scripts that used them can be given new ones. */
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../../components/notice.tsx';
+import { Notice } from '#ui/components/notice.tsx';
 
 export function RevokedTokens({ ids }: { ids: readonly string[] }) {
   const { t } = useTranslation();

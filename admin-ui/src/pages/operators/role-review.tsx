@@ -4,12 +4,12 @@ import { Button, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { invalidate } from '../../api/query-client.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { DataTable } from '../../components/lists.tsx';
-import { Notice } from '../../components/notice.tsx';
+import { api } from '#ui/api/client.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { DataTable } from '#ui/components/lists.tsx';
+import { Notice } from '#ui/components/notice.tsx';
 import { permissionText } from './roles.ts';
 
 export function RoleReview() {

@@ -1,7 +1,7 @@
 /** The role query and labels that the operator pages share. */
 import type { TFunction } from 'i18next';
-import { api } from '../../api/client.ts';
-import type { Role } from '../../api/types.ts';
+import { api } from '#ui/api/client.ts';
+import type { Role } from '#ui/api/types.ts';
 
 export const ROLES: readonly Role[] = [
   'administrator',

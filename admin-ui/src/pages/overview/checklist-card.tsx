@@ -4,17 +4,17 @@ import { IconCircle, IconCircleCheckFilled, IconCircleMinus } from '@tabler/icon
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { overviewQuery } from '../../api/queries.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { actionProps, SubtleButton } from '../../components/buttons.tsx';
-import { locale } from '../../components/format.tsx';
-import { Surface } from '../../components/layout.tsx';
-import { TextLink } from '../../components/links.tsx';
-import { ErrorNotice } from '../../components/notice.tsx';
-import { Caption, Hint, RowTitle } from '../../components/text.tsx';
-import { useAction } from '../../components/use-action.ts';
-import { AlertLink, alertText } from '../system/alerts/alert-text.tsx';
+import { api } from '#ui/api/client.ts';
+import { overviewQuery } from '#ui/api/queries.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { actionProps, SubtleButton } from '#ui/components/buttons.tsx';
+import { locale } from '#ui/components/format.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { Caption, Hint, RowTitle } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { AlertLink, alertText } from '#ui/pages/system/alerts/alert-text.tsx';
 
 type Row = Awaited<ReturnType<typeof api.checklist.list.query>>[number];
 

@@ -2,12 +2,12 @@
 import { type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { Link, type LinkProps } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { formatDate, formatNumber } from '../../components/format.tsx';
-import { Figure } from '../../components/layout.tsx';
-import { StatusBadge, type Tone } from '../../components/text.tsx';
-import { formatShare, type Summary } from '../reports/report-notes.tsx';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { formatDate, formatNumber } from '#ui/components/format.tsx';
+import { Figure } from '#ui/components/layout.tsx';
+import { StatusBadge, type Tone } from '#ui/components/text.tsx';
+import { formatShare, type Summary } from '#ui/pages/reports/report-notes.tsx';
 import { unencryptedMessages } from './protection-cards.tsx';
 import { expiringQuery } from './summary-cards.tsx';
 

@@ -2,13 +2,13 @@
 import { Stack } from '@mantine/core';
 import { linkOptions } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { useCan } from '../../auth/use-session.ts';
-import { formatNumber } from '../../components/format.tsx';
-import { Surface } from '../../components/layout.tsx';
-import { TextLink } from '../../components/links.tsx';
-import { Plot, type Series } from '../../components/plot.tsx';
-import { Hint } from '../../components/text.tsx';
-import { type Counts, GapNotice, type Summary } from '../reports/report-notes.tsx';
+import { useCan } from '#ui/auth/use-session.ts';
+import { formatNumber } from '#ui/components/format.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { Plot, type Series } from '#ui/components/plot.tsx';
+import { Hint } from '#ui/components/text.tsx';
+import { type Counts, GapNotice, type Summary } from '#ui/pages/reports/report-notes.tsx';
 
 const COLOURS = {
   smime: 'good',

@@ -2,15 +2,15 @@
 import { Group, Text } from '@mantine/core';
 import { queryOptions, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { ClusterSummary, GatewayStatus } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { formatBytes, Time } from '../../components/format.tsx';
-import { Card } from '../../components/layout.tsx';
-import { TextLink } from '../../components/links.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import { BodyText, Caption, LongText, StatusBadge } from '../../components/text.tsx';
-import { CONDITION_TONES, offlineNames, PresenceBadge } from '../cluster/cluster-state.tsx';
+import { api } from '#ui/api/client.ts';
+import type { ClusterSummary, GatewayStatus } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { formatBytes, Time } from '#ui/components/format.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { BodyText, Caption, LongText, StatusBadge } from '#ui/components/text.tsx';
+import { CONDITION_TONES, offlineNames, PresenceBadge } from '#ui/pages/cluster/cluster-state.tsx';
 
 export function ClusterCard({
   cluster: { condition, members },

@@ -1,8 +1,8 @@
 /** PDF mail: passwords, policy and templates. */
 import { useTranslation } from 'react-i18next';
-import { PanelTabs, usePanelTab } from '../../auth/page-tabs.tsx';
-import { useCan } from '../../auth/use-session.ts';
-import { PageHeader } from '../../components/layout.tsx';
+import { PanelTabs, usePanelTab } from '#ui/auth/page-tabs.tsx';
+import { useCan } from '#ui/auth/use-session.ts';
+import { PageHeader } from '#ui/components/layout.tsx';
 import { PairsTab } from './pairs-tab.tsx';
 import { PolicyTab } from './policy-tab.tsx';
 import { TemplatesTab } from './templates-tab.tsx';

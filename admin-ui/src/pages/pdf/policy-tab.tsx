@@ -5,14 +5,14 @@
 import { Code, NativeSelect, NumberInput, Switch, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { PdfPolicy } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { NumberField } from '../../components/fields.tsx';
-import { PolicyForm, PolicySection } from '../../components/policy-form.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import { BodyText } from '../../components/text.tsx';
-import type { Form } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { PdfPolicy } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { NumberField } from '#ui/components/fields.tsx';
+import { PolicyForm, PolicySection } from '#ui/components/policy-form.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { BodyText } from '#ui/components/text.tsx';
+import type { Form } from '#ui/components/use-form.ts';
 
 const KEY = ['pdf', 'policy'];
 

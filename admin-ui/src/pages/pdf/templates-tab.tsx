@@ -5,24 +5,24 @@ import { useDebouncedValue } from '@mantine/hooks';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { MailLanguage, PdfTemplate } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
+import { api } from '#ui/api/client.ts';
+import type { MailLanguage, PdfTemplate } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
 import {
   BrandingFields,
   ContactFields,
   EMPTY_TEMPLATE,
   TEMPLATE_TEXTS,
   type TextName,
-} from '../../components/branding-fields.tsx';
-import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
-import { SelectField } from '../../components/fields.tsx';
-import { ErrorNotice } from '../../components/notice.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import { TemplateEditor, TemplateLanguageSelect } from '../../components/template-editor.tsx';
-import { Hint, ItemTitle, LongText } from '../../components/text.tsx';
-import { useAction } from '../../components/use-action.ts';
-import { useForm } from '../../components/use-form.ts';
+} from '#ui/components/branding-fields.tsx';
+import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { TemplateEditor, TemplateLanguageSelect } from '#ui/components/template-editor.tsx';
+import { Hint, ItemTitle, LongText } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { useForm } from '#ui/components/use-form.ts';
 
 /** The logo, colour and texts of one mail domain. An empty field uses the built-in text. */
 function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null }) {

@@ -4,7 +4,7 @@ import { VisuallyHidden } from '@mantine/core';
 import { diffArrays } from 'diff';
 import { useMemo } from 'react';
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../../components/notice.tsx';
+import { Notice } from '#ui/components/notice.tsx';
 
 const SIGNS: Record<DiffLine['kind'], string> = { same: ' ', added: '+', removed: '−' };
 const CONTEXT_LINES = 3;

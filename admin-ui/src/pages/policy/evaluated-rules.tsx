@@ -3,9 +3,9 @@ import { List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { resultText } from '../../api/reasons.ts';
-import type { EvaluatedCondition, EvaluatedRule } from '../../api/types.ts';
-import { Hint, StatusBadge } from '../../components/text.tsx';
+import { resultText } from '#ui/api/reasons.ts';
+import type { EvaluatedCondition, EvaluatedRule } from '#ui/api/types.ts';
+import { Hint, StatusBadge } from '#ui/components/text.tsx';
 import { type ConditionKinds, conditionKindsQuery } from './editor/condition-kinds.ts';
 import { describeCondition } from './editor/describe-rule.ts';
 

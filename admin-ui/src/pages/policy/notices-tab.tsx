@@ -4,28 +4,23 @@ import { Button, Group, SimpleGrid, Stack, Textarea, Title } from '@mantine/core
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
+import { api } from '#ui/api/client.ts';
 import type {
   MailLanguage,
   NoticeKind,
   NoticePlaceholders,
   NoticeTemplate,
   PdfTemplate,
-} from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import {
-  BrandingFields,
-  ContactFields,
-  EMPTY_TEMPLATE,
-  UrlFields,
-} from '../../components/branding-fields.tsx';
-import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
-import { SelectField, TextField } from '../../components/fields.tsx';
-import { ErrorNotice } from '../../components/notice.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import { MAIL_LANGUAGES, TemplateEditor, TemplateLanguageSelect } from '../../components/template-editor.tsx';
-import { Hint } from '../../components/text.tsx';
-import { useAction } from '../../components/use-action.ts';
+} from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { BrandingFields, ContactFields, EMPTY_TEMPLATE, UrlFields } from '#ui/components/branding-fields.tsx';
+import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
+import { SelectField, TextField } from '#ui/components/fields.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { MAIL_LANGUAGES, TemplateEditor, TemplateLanguageSelect } from '#ui/components/template-editor.tsx';
+import { Hint } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
 import { NoticePreview } from './notice-preview.tsx';
 
 /** Each is undefined if the domain has none of its own. */

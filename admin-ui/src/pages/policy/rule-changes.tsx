@@ -2,8 +2,8 @@
 import { diffArrays } from 'diff';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { Rule, RuleSet } from '../../api/types.ts';
-import { Caption, Hint, LongText, StatusBadge, type Tone } from '../../components/text.tsx';
+import type { Rule, RuleSet } from '#ui/api/types.ts';
+import { Caption, Hint, LongText, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { isSame } from './editor/use-draft.ts';
 import { ActionChips, ConditionChips } from './rule-chips.tsx';
 

@@ -1,7 +1,7 @@
 /** A rule's conditions and actions as chips. Each pass is a list of actions that produces one copy of the message. */
 import { useTranslation } from 'react-i18next';
-import type { Rule } from '../../api/types.ts';
-import { StatusBadge } from '../../components/text.tsx';
+import type { Rule } from '#ui/api/types.ts';
+import { StatusBadge } from '#ui/components/text.tsx';
 import { useConditionKinds } from './editor/condition-kinds.ts';
 import { type Chip, conditionChips, passChips } from './editor/describe-rule.ts';
 

@@ -3,16 +3,16 @@ import { Group, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { actionProps, SecondaryButton } from '../../components/buttons.tsx';
-import { FormDialog } from '../../components/form-dialog.tsx';
-import { Card } from '../../components/layout.tsx';
-import { ErrorNotice } from '../../components/notice.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import { LongText } from '../../components/text.tsx';
-import { useAction } from '../../components/use-action.ts';
-import { splitList, useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
+import { FormDialog } from '#ui/components/form-dialog.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { LongText } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { splitList, useForm } from '#ui/components/use-form.ts';
 
 const RECIPIENTS_KEY = ['reports', 'recipients'];
 

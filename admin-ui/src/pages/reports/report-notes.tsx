@@ -2,9 +2,9 @@
 
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { api } from '../../api/client.ts';
-import { formatDateTime, locale } from '../../components/format.tsx';
-import { Notice } from '../../components/notice.tsx';
+import type { api } from '#ui/api/client.ts';
+import { formatDateTime, locale } from '#ui/components/format.tsx';
+import { Notice } from '#ui/components/notice.tsx';
 
 export type Summary = Awaited<ReturnType<typeof api.reports.summary.query>>;
 export type Counts = Summary['outgoing'];

@@ -3,15 +3,15 @@
 import { NativeSelect } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { domainsQuery } from '../../api/queries.ts';
-import { invalidate } from '../../api/query-client.ts';
-import type { MailDomainRow } from '../../api/types.ts';
-import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
-import type { Column } from '../../components/list-view.ts';
-import { organisationName } from '../../components/organisation-select.tsx';
-import { MAIL_LANGUAGES } from '../../components/template-editor.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { domainsQuery } from '#ui/api/queries.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import type { MailDomainRow } from '#ui/api/types.ts';
+import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { organisationName } from '#ui/components/organisation-select.tsx';
+import { MAIL_LANGUAGES } from '#ui/components/template-editor.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 const CHECKS = ['mail-server', 'people', 'none'] as const;
 

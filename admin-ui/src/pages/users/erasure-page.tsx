@@ -3,20 +3,20 @@ import { Button, Checkbox, Group, Stack, Text, TextInput, Title } from '@mantine
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { ALL_QUERIES, invalidate } from '../../api/query-client.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
-import { saveFile } from '../../components/files.ts';
-import { ReasonButton } from '../../components/form-dialog.tsx';
-import { InlineForm } from '../../components/forms.tsx';
-import { Card, PageHeader } from '../../components/layout.tsx';
-import { DataTable } from '../../components/lists.tsx';
-import { ErrorNotice, Notice } from '../../components/notice.tsx';
-import { StatusBadge } from '../../components/text.tsx';
-import { toast } from '../../components/toast.tsx';
-import { useAction } from '../../components/use-action.ts';
-import { type Form, useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { ALL_QUERIES, invalidate } from '#ui/api/query-client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { saveFile } from '#ui/components/files.ts';
+import { ReasonButton } from '#ui/components/form-dialog.tsx';
+import { InlineForm } from '#ui/components/forms.tsx';
+import { Card, PageHeader } from '#ui/components/layout.tsx';
+import { DataTable } from '#ui/components/lists.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { StatusBadge } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { type Form, useForm } from '#ui/components/use-form.ts';
 
 const ACTIVE_POLL_MS = 2000;
 

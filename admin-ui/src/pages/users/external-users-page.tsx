@@ -3,15 +3,15 @@
 import { IconAddressBook } from '@tabler/icons-react';
 import { getRouteApi, useNavigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { ExternalUserRow } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { DomainLink } from '../../components/address-link.tsx';
-import { EmptyList, PageHeader } from '../../components/layout.tsx';
-import type { Column } from '../../components/list-view.ts';
-import { PagedTable, TableFilter } from '../../components/lists.tsx';
-import { useRestoredState } from '../../components/use-restored-state.ts';
-import { AccountState } from '../webmail/accounts-tab.tsx';
+import { api } from '#ui/api/client.ts';
+import type { ExternalUserRow } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { DomainLink } from '#ui/components/address-link.tsx';
+import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { PagedTable, TableFilter } from '#ui/components/lists.tsx';
+import { useRestoredState } from '#ui/components/use-restored-state.ts';
+import { AccountState } from '#ui/pages/webmail/accounts-tab.tsx';
 import { LookUpButton } from './look-up-button.tsx';
 
 const route = getRouteApi('/external-users');

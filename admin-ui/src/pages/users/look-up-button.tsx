@@ -3,10 +3,10 @@ import { TextInput } from '@mantine/core';
 import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { addressLink, domainLink } from '../../components/address-link.tsx';
-import { SecondaryButton } from '../../components/buttons.tsx';
-import { FormDialog } from '../../components/form-dialog.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { addressLink, domainLink } from '#ui/components/address-link.tsx';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { FormDialog } from '#ui/components/form-dialog.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 export function LookUpButton({ kind }: { kind: 'address' | 'domain' }) {
   const { t } = useTranslation();

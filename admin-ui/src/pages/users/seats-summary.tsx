@@ -4,13 +4,13 @@ import { Group, NumberInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { SubtleButton } from '../../components/buttons.tsx';
-import { ReasonDialog } from '../../components/form-dialog.tsx';
-import { ErrorNotice } from '../../components/notice.tsx';
-import { BodyText } from '../../components/text.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SubtleButton } from '#ui/components/buttons.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { BodyText } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 export function SeatsSummary() {
   const { t } = useTranslation();

@@ -2,14 +2,14 @@
 
 import { TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import { errorText, TextError } from '../../api/error-text.ts';
-import { invalidate } from '../../api/query-client.ts';
-import type { UserRow } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { RadioGroupField } from '../../components/fields.tsx';
-import { FormDialog, ReasonDialog } from '../../components/form-dialog.tsx';
-import { useForm } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { errorText, TextError } from '#ui/api/error-text.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import type { UserRow } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { RadioGroupField } from '#ui/components/fields.tsx';
+import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 export interface UserTask {
   readonly action: 'enroll' | 'createKeys' | 'withdraw';

@@ -1,7 +1,7 @@
 /** Whether a user has a seat. */
 import { useTranslation } from 'react-i18next';
-import type { UserRow } from '../../api/types.ts';
-import { StatusBadge, type Tone } from '../../components/text.tsx';
+import type { UserRow } from '#ui/api/types.ts';
+import { StatusBadge, type Tone } from '#ui/components/text.tsx';
 
 const TONES: Readonly<Record<UserRow['state'], Tone>> = {
   active: 'good',

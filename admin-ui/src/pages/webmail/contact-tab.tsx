@@ -2,18 +2,18 @@
 
 import { Group, Stack, Switch, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { ContactSettings } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { SecondaryButton } from '../../components/buttons.tsx';
-import { NumberField, TextField } from '../../components/fields.tsx';
-import { Surface } from '../../components/layout.tsx';
-import { Notice } from '../../components/notice.tsx';
-import { PolicyForm, PolicySection } from '../../components/policy-form.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import { RevealedSecret } from '../../components/revealed-secret.tsx';
-import { Hint } from '../../components/text.tsx';
-import type { Form } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { ContactSettings } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { NumberField, TextField } from '#ui/components/fields.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { PolicyForm, PolicySection } from '#ui/components/policy-form.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
+import { Hint } from '#ui/components/text.tsx';
+import type { Form } from '#ui/components/use-form.ts';
 import { useContactSettings, WEBMAIL_KEY } from './use-webmail.ts';
 
 const LIMITS = [

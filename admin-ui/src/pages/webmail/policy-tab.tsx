@@ -2,13 +2,13 @@
 
 import { NativeSelect, Switch, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../api/client.ts';
-import type { WebmailPolicy } from '../../api/types.ts';
-import { useCan } from '../../auth/use-session.ts';
-import { NumberField } from '../../components/fields.tsx';
-import { PolicyForm, PolicySection } from '../../components/policy-form.tsx';
-import { QueryResult } from '../../components/query-result.tsx';
-import type { Form } from '../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { WebmailPolicy } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { NumberField } from '#ui/components/fields.tsx';
+import { PolicyForm, PolicySection } from '#ui/components/policy-form.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import type { Form } from '#ui/components/use-form.ts';
 import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
 
 export function PolicyTab() {

@@ -1,7 +1,7 @@
 /** Queries that the parts of the webmail page share. */
 import { useQuery } from '@tanstack/react-query';
-import { api } from '../../api/client.ts';
-import { useCan } from '../../auth/use-session.ts';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
 
 export const WEBMAIL_KEY = ['webmail'];
 const HEALTH_POLL_MS = 5_000;

@@ -2,7 +2,7 @@
 import { Select, type SelectProps } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { domainsQuery } from '../../../api/queries.ts';
+import { domainsQuery } from '#ui/api/queries.ts';
 
 export function DomainSelect(props: SelectProps) {
   const { t } = useTranslation();

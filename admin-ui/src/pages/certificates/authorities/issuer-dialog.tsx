@@ -4,14 +4,14 @@ import { FileInput, NumberInput, PasswordInput, Select, Switch, TextInput } from
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { IssuerRow } from '../../../api/types.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { fileAsText } from '../../../components/files.ts';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { LongText } from '../../../components/text.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { IssuerRow } from '#ui/api/types.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { fileAsText } from '#ui/components/files.ts';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { LongText } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 import { DomainSelect } from './domain-select.tsx';
 import { OrderForecast } from './order-forecast.tsx';
 

@@ -2,8 +2,8 @@
 
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { Notice } from '../../../components/notice.tsx';
+import { api } from '#ui/api/client.ts';
+import { Notice } from '#ui/components/notice.tsx';
 
 export function OrderForecast(request: Parameters<typeof api.issuers.forecast.query>[0]) {
   const { t } = useTranslation();

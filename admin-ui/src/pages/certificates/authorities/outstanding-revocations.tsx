@@ -2,13 +2,13 @@
 
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { AddressLink } from '../../../components/address-link.tsx';
-import { RowButton } from '../../../components/buttons.tsx';
-import { dialogTexts, ReasonButton } from '../../../components/form-dialog.tsx';
-import { DataTable } from '../../../components/lists.tsx';
-import { LoadFailure } from '../../../components/query-result.tsx';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { AddressLink } from '#ui/components/address-link.tsx';
+import { RowButton } from '#ui/components/buttons.tsx';
+import { dialogTexts, ReasonButton } from '#ui/components/form-dialog.tsx';
+import { DataTable } from '#ui/components/lists.tsx';
+import { LoadFailure } from '#ui/components/query-result.tsx';
 
 export function OutstandingRevocations() {
   const { t } = useTranslation();

@@ -4,17 +4,17 @@ import { Button, Group, NumberInput, Progress, Select, Switch } from '@mantine/c
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { domainsQuery } from '../../../api/queries.ts';
-import type { AuthorityRow, ReissueProgress } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Card } from '../../../components/layout.tsx';
-import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { BodyText, RowTitle } from '../../../components/text.tsx';
-import { useApprovalRedirect } from '../../../components/use-action.ts';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { domainsQuery } from '#ui/api/queries.ts';
+import type { AuthorityRow, ReissueProgress } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { BodyText, RowTitle } from '#ui/components/text.tsx';
+import { useApprovalRedirect } from '#ui/components/use-action.ts';
+import { useForm } from '#ui/components/use-form.ts';
 import { OrderForecast } from './order-forecast.tsx';
 
 const ACTIVE_POLL_MS = 2_000;

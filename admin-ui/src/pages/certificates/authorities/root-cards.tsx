@@ -4,17 +4,17 @@ import { Button, FileInput, Group, PasswordInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { fileAsBase64, saveFile } from '../../../components/files.ts';
-import { dialogTexts, ReasonDialog, type ReasonDialogProps } from '../../../components/form-dialog.tsx';
-import { formatDateTime } from '../../../components/format.tsx';
-import { Surface } from '../../../components/layout.tsx';
-import { LoadFailure } from '../../../components/query-result.tsx';
-import { BodyText } from '../../../components/text.tsx';
-import { toast } from '../../../components/toast.tsx';
-import { useApprovalRedirect } from '../../../components/use-action.ts';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { fileAsBase64, saveFile } from '#ui/components/files.ts';
+import { dialogTexts, ReasonDialog, type ReasonDialogProps } from '#ui/components/form-dialog.tsx';
+import { formatDateTime } from '#ui/components/format.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { LoadFailure } from '#ui/components/query-result.tsx';
+import { BodyText } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
+import { useApprovalRedirect } from '#ui/components/use-action.ts';
+import { useForm } from '#ui/components/use-form.ts';
 
 const PASSWORD_CHARS_MIN = 12; // The server's minimum for this file.
 type Step = 'save' | 'remove' | 'lend';

@@ -1,11 +1,11 @@
 /** What both lists of domain key discovery show: a domain's keys, and the result of looking it up. */
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { DiscoveryFindings, DiscoveryState } from '../../../api/types.ts';
-import { formatDate } from '../../../components/format.tsx';
-import type { Column } from '../../../components/list-view.ts';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { Caption, LongText, StatusBadge } from '../../../components/text.tsx';
+import type { DiscoveryFindings, DiscoveryState } from '#ui/api/types.ts';
+import { formatDate } from '#ui/components/format.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { Caption, LongText, StatusBadge } from '#ui/components/text.tsx';
 import { formatFingerprint } from '../certificate-text.ts';
 import { discoveryQuery } from '../trust-queries.ts';
 

@@ -1,12 +1,12 @@
 /** The button that deals with an expiring item: it renews the item, imports a successor or leads to the right page. */
 
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { ExpiringRow } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
-import { dialogTexts, ReasonButton } from '../../../components/form-dialog.tsx';
-import { ButtonLink } from '../../../components/links.tsx';
+import { api } from '#ui/api/client.ts';
+import type { ExpiringRow } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { RowButton } from '#ui/components/buttons.tsx';
+import { dialogTexts, ReasonButton } from '#ui/components/form-dialog.tsx';
+import { ButtonLink } from '#ui/components/links.tsx';
 
 const PAGES = {
   'server-file': { to: '/system/certificates', needs: 'serverCertificates.list', label: 'replace' },

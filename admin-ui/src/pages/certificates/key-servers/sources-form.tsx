@@ -4,10 +4,10 @@ import { Button, Group, Menu, PasswordInput, TextInput } from '@mantine/core';
 import { IconArrowUp, IconPencil, IconPlus, IconTrash, IconWorldSearch } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { KeySearchState, KeySource } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { IconButton, SecondaryButton } from '../../../components/buttons.tsx';
+import { api } from '#ui/api/client.ts';
+import type { KeySearchState, KeySource } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { IconButton, SecondaryButton } from '#ui/components/buttons.tsx';
 import {
   changedUser,
   NumberField,
@@ -15,13 +15,13 @@ import {
   StartTlsField,
   TextField,
   TrustedCaField,
-} from '../../../components/fields.tsx';
-import { FormDialog, ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Card, EmptyList, Surface } from '../../../components/layout.tsx';
-import { DataTable } from '../../../components/lists.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { BodyText, Caption } from '../../../components/text.tsx';
-import { type Form, splitList, useForm } from '../../../components/use-form.ts';
+} from '#ui/components/fields.tsx';
+import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { Card, EmptyList, Surface } from '#ui/components/layout.tsx';
+import { DataTable } from '#ui/components/lists.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { BodyText, Caption } from '#ui/components/text.tsx';
+import { type Form, splitList, useForm } from '#ui/components/use-form.ts';
 
 export const KEY_SEARCH = ['keySearch'];
 

@@ -1,15 +1,15 @@
 /** The capabilities of a partner's mail client and the algorithms chosen as a result. An operator can override them. */
 import { DataList, Select } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { CertificateDetail } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { ReasonButton } from '../../../components/form-dialog.tsx';
-import { formatDateTime } from '../../../components/format.tsx';
-import { Card } from '../../../components/layout.tsx';
-import { Fact } from '../../../components/text.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { CertificateDetail } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { ReasonButton } from '#ui/components/form-dialog.tsx';
+import { formatDateTime } from '#ui/components/format.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { Fact } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 type Capabilities = CertificateDetail['abilities'][number];
 type Profile = Capabilities['profile'];

@@ -1,10 +1,10 @@
 /** The status badge of a certificate or key: whether it is usable and, if not, why. */
 
 import { useTranslation } from 'react-i18next';
-import { viewedNowMs } from '../../../api/past.ts';
-import type { CertificateRow } from '../../../api/types.ts';
-import { ExpiryBadge, expiresSoon } from '../../../components/columns.tsx';
-import { StatusBadge } from '../../../components/text.tsx';
+import { viewedNowMs } from '#ui/api/past.ts';
+import type { CertificateRow } from '#ui/api/types.ts';
+import { ExpiryBadge, expiresSoon } from '#ui/components/columns.tsx';
+import { StatusBadge } from '#ui/components/text.tsx';
 
 const TONES = {
   revoked: 'bad',

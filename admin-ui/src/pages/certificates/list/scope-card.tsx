@@ -6,14 +6,14 @@
 import { Group, List, Select, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { CertificateDetail } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton, SubtleButton } from '../../../components/buttons.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Card } from '../../../components/layout.tsx';
-import { BodyText } from '../../../components/text.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { CertificateDetail } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton, SubtleButton } from '#ui/components/buttons.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { BodyText } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 import { useMayChange } from '../use-may-change.ts';
 
 type Tags = CertificateDetail['reach']['tags'][number];

@@ -1,13 +1,13 @@
 /** The actions on several selected certificates and keys: export, trust and distrust. */
 
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { CertificateRow } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { actionProps, RowButton } from '../../../components/buttons.tsx';
-import { saveBlob } from '../../../components/files.ts';
-import { toastError } from '../../../components/toast.tsx';
-import { useAction } from '../../../components/use-action.ts';
+import { api } from '#ui/api/client.ts';
+import type { CertificateRow } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { actionProps, RowButton } from '#ui/components/buttons.tsx';
+import { saveBlob } from '#ui/components/files.ts';
+import { toastError } from '#ui/components/toast.tsx';
+import { useAction } from '#ui/components/use-action.ts';
 import { BulkTrustButton } from '../trust-button.tsx';
 import { useMayChange } from '../use-may-change.ts';
 

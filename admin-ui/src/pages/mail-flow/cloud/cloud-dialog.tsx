@@ -1,11 +1,11 @@
 /** The settings of a cloud mail server: provider, tenant and routing. */
 import { Checkbox, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { CloudServerRow, CloudSettings } from '../../../api/types.ts';
-import { RadioGroupField, TextField } from '../../../components/fields.tsx';
-import { FormDialog } from '../../../components/form-dialog.tsx';
-import { type Form, splitList, useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { CloudServerRow, CloudSettings } from '#ui/api/types.ts';
+import { RadioGroupField, TextField } from '#ui/components/fields.tsx';
+import { FormDialog } from '#ui/components/form-dialog.tsx';
+import { type Form, splitList, useForm } from '#ui/components/use-form.ts';
 import { CLOUD_KEY } from './cloud-step.tsx';
 
 interface CloudDialogProps {

@@ -5,13 +5,13 @@ import { IconDownload } from '@tabler/icons-react';
 import { useMutation } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { CloudGuide, CloudServerRow } from '../../../api/types.ts';
-import { actionProps } from '../../../components/buttons.tsx';
-import { saveFile } from '../../../components/files.ts';
-import { Card } from '../../../components/layout.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { LongText, StatusBadge } from '../../../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import type { CloudGuide, CloudServerRow } from '#ui/api/types.ts';
+import { actionProps } from '#ui/components/buttons.tsx';
+import { saveFile } from '#ui/components/files.ts';
+import { Card } from '#ui/components/layout.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { LongText, StatusBadge } from '#ui/components/text.tsx';
 
 export const CLOUD_KEY = ['cloud'];
 

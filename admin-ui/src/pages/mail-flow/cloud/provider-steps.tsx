@@ -13,14 +13,14 @@ import {
   UnstyledButton,
 } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { actionProps, CopyTextButton } from '../../../components/buttons.tsx';
-import { fileAsText } from '../../../components/files.ts';
-import { formatDate } from '../../../components/format.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { BodyText, Fact, Hint, LongText } from '../../../components/text.tsx';
-import { useAction } from '../../../components/use-action.ts';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { actionProps, CopyTextButton } from '#ui/components/buttons.tsx';
+import { fileAsText } from '#ui/components/files.ts';
+import { formatDate } from '#ui/components/format.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { BodyText, Fact, Hint, LongText } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
 import { CLOUD_KEY, CloudStep, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
 
 /** Configures Exchange Online with a script. Includes a request for Microsoft Support, who may have to enable a connector. */

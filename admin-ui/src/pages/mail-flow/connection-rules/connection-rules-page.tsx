@@ -3,18 +3,18 @@
 import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { RulesTestResult } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { StackForm } from '../../../components/forms.tsx';
-import { PageHeader, Surface } from '../../../components/layout.tsx';
-import { ButtonLink } from '../../../components/links.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { LongText, RowTitle } from '../../../components/text.tsx';
-import { useAction } from '../../../components/use-action.ts';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { RulesTestResult } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { StackForm } from '#ui/components/forms.tsx';
+import { PageHeader, Surface } from '#ui/components/layout.tsx';
+import { ButtonLink } from '#ui/components/links.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { LongText, RowTitle } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { useForm } from '#ui/components/use-form.ts';
 import { RulesCard } from './rules-card.tsx';
 
 export function ConnectionRulesPage() {

@@ -3,25 +3,20 @@ import { Checkbox, Textarea } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { TextError } from '../../../api/error-text.ts';
-import { invalidate } from '../../../api/query-client.ts';
-import type { ConnectionRule, ConnectionRulesState, RulesCheck } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { ActionButton, SubtleButton } from '../../../components/buttons.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import type { Field } from '../../../components/record.ts';
-import {
-  type RecordList,
-  RecordTable,
-  type RowChange,
-  SaveWarning,
-} from '../../../components/record-list.tsx';
-import { StatusBadge } from '../../../components/text.tsx';
-import { toast } from '../../../components/toast.tsx';
-import { useAction } from '../../../components/use-action.ts';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { TextError } from '#ui/api/error-text.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import type { ConnectionRule, ConnectionRulesState, RulesCheck } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { ActionButton, SubtleButton } from '#ui/components/buttons.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import type { Field } from '#ui/components/record.ts';
+import { type RecordList, RecordTable, type RowChange, SaveWarning } from '#ui/components/record-list.tsx';
+import { StatusBadge } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { useForm } from '#ui/components/use-form.ts';
 import { positionOf, shadows } from './rule-order.ts';
 
 const advanced = (path: string, kind: Field['kind'], more: Partial<Field> = {}): Field => ({

@@ -13,15 +13,15 @@ import {
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { DeviceRow } from '../../../api/types.ts';
-import { Dialog } from '../../../components/dialog.tsx';
-import { fileAsBase64, saveFile } from '../../../components/files.ts';
-import { dialogTexts, ReasonDialog } from '../../../components/form-dialog.tsx';
-import { RevealedSecret } from '../../../components/revealed-secret.tsx';
-import { BodyText } from '../../../components/text.tsx';
-import { fromWallTime, toWallTime } from '../../../components/time-zone.ts';
-import { splitList, useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { DeviceRow } from '#ui/api/types.ts';
+import { Dialog } from '#ui/components/dialog.tsx';
+import { fileAsBase64, saveFile } from '#ui/components/files.ts';
+import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
+import { BodyText } from '#ui/components/text.tsx';
+import { fromWallTime, toWallTime } from '#ui/components/time-zone.ts';
+import { splitList, useForm } from '#ui/components/use-form.ts';
 
 export type DeviceAction =
   'password' | 'certificate' | 'trust' | 'distrust' | 'disable' | 'enable' | 'remove';

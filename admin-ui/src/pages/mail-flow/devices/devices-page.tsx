@@ -14,18 +14,18 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { DeviceRow, DevicesState } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { AddButton, RowButton } from '../../../components/buttons.tsx';
-import { formatDate, formatDateTime, Time } from '../../../components/format.tsx';
-import { EmptyList, PageHeader } from '../../../components/layout.tsx';
-import type { Column } from '../../../components/list-view.ts';
-import { DataTable } from '../../../components/lists.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { RowMenu } from '../../../components/row-menu.tsx';
-import { Caption, Hint, StatusBadge } from '../../../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import type { DeviceRow, DevicesState } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { AddButton, RowButton } from '#ui/components/buttons.tsx';
+import { formatDate, formatDateTime, Time } from '#ui/components/format.tsx';
+import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { DataTable } from '#ui/components/lists.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { RowMenu } from '#ui/components/row-menu.tsx';
+import { Caption, Hint, StatusBadge } from '#ui/components/text.tsx';
 import {
   type DeviceAction,
   DeviceActionDialog,

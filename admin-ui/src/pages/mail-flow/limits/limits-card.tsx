@@ -1,12 +1,12 @@
 /** A group of limits, with the value and the source of each, and a dialog that changes them. */
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { formatBytes, formatDuration, formatNumber } from '../../../components/format.tsx';
-import { Surface } from '../../../components/layout.tsx';
-import { type ConfigRecord, changedFields, type Field, idOf, valueAt } from '../../../components/record.ts';
-import { RecordDialog } from '../../../components/record-dialog.tsx';
-import { Table } from '../../../components/table.tsx';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { formatBytes, formatDuration, formatNumber } from '#ui/components/format.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { type ConfigRecord, changedFields, type Field, idOf, valueAt } from '#ui/components/record.ts';
+import { RecordDialog } from '#ui/components/record-dialog.tsx';
+import { Table } from '#ui/components/table.tsx';
 
 interface LimitsCardProps {
   readonly title: string;

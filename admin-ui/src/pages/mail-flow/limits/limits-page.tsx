@@ -1,22 +1,26 @@
 /** The limits for receiving mail, which are in the event log, and those for delivering it, which are settings. */
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { invalidate } from '../../../api/query-client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { PageHeader } from '../../../components/layout.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { type ConfigRecord, type Field, valueAt, withValue } from '../../../components/record.ts';
-import { type RecordList, RecordTable } from '../../../components/record-list.tsx';
-import { Hint } from '../../../components/text.tsx';
-import { toast } from '../../../components/toast.tsx';
+import { api } from '#ui/api/client.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { PageHeader } from '#ui/components/layout.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { type ConfigRecord, type Field, valueAt, withValue } from '#ui/components/record.ts';
+import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
+import { Hint } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
 import {
   SaveNote,
   SourceNotice,
   settingValue,
   useSettingsForm,
-} from '../../system/settings/setting-form.tsx';
-import { type SettingsState, useScopeName, WithSettings } from '../../system/settings/settings-change.tsx';
+} from '#ui/pages/system/settings/setting-form.tsx';
+import {
+  type SettingsState,
+  useScopeName,
+  WithSettings,
+} from '#ui/pages/system/settings/settings-change.tsx';
 import { LimitsCard } from './limits-card.tsx';
 
 const INCOMING: readonly Field[] = [

@@ -2,21 +2,21 @@
 import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { ReasonButton } from '../../../components/form-dialog.tsx';
-import { Card, PageHeader } from '../../../components/layout.tsx';
-import { type ConfigRecord, type Field, textsOf } from '../../../components/record.ts';
-import { RecordDialog } from '../../../components/record-dialog.tsx';
-import { type RecordList, RecordTable } from '../../../components/record-list.tsx';
-import { BodyText, StatusBadge } from '../../../components/text.tsx';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { ReasonButton } from '#ui/components/form-dialog.tsx';
+import { Card, PageHeader } from '#ui/components/layout.tsx';
+import { type ConfigRecord, type Field, textsOf } from '#ui/components/record.ts';
+import { RecordDialog } from '#ui/components/record-dialog.tsx';
+import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
+import { BodyText, StatusBadge } from '#ui/components/text.tsx';
 import {
   SaveNote,
   SourceNotice,
   settingValue,
   useSettingsForm,
   YamlLink,
-} from '../../system/settings/setting-form.tsx';
-import { type SettingsState, WithSettings } from '../../system/settings/settings-change.tsx';
+} from '#ui/pages/system/settings/setting-form.tsx';
+import { type SettingsState, WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
 
 const LISTENERS = 'receive.listeners';
 const SUBMISSION = 'receive.submission';

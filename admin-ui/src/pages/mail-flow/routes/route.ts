@@ -1,5 +1,5 @@
 /** A row of `send.routes` as it is written, and the order of such rows. */
-import { splitList } from '../../../components/use-form.ts';
+import { splitList } from '#ui/components/use-form.ts';
 
 export type Route = {
   /** Absent if the route has a name. */

@@ -2,14 +2,14 @@
 import { Button, Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { Card, PageHeader } from '../../../components/layout.tsx';
-import type { Column } from '../../../components/list-view.ts';
-import { Notice } from '../../../components/notice.tsx';
-import { type RecordList, RecordTable, type RowAction, RowDialog } from '../../../components/record-list.tsx';
-import { BodyText, Hint, ItemTitle } from '../../../components/text.tsx';
-import { SourceNotice, settingValue, YamlLink } from '../../system/settings/setting-form.tsx';
-import { type SettingsState, WithSettings } from '../../system/settings/settings-change.tsx';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { Card, PageHeader } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { Notice } from '#ui/components/notice.tsx';
+import { type RecordList, RecordTable, type RowAction, RowDialog } from '#ui/components/record-list.tsx';
+import { BodyText, Hint, ItemTitle } from '#ui/components/text.tsx';
+import { SourceNotice, settingValue, YamlLink } from '#ui/pages/system/settings/setting-form.tsx';
+import { type SettingsState, WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
 import { isSmartHost, type Route } from './route.ts';
 import { Recipients, ROUTES, serverOf, TlsBadge, tlsOf, useRoutes } from './use-routes.tsx';
 

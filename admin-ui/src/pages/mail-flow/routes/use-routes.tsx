@@ -1,14 +1,14 @@
 /** The routes as an editable list. The smart host and the TLS requirements for partner domains are rows of it. */
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { Notice } from '../../../components/notice.tsx';
-import { type Field, withValue } from '../../../components/record.ts';
-import type { RecordList } from '../../../components/record-list.tsx';
-import { StatusBadge } from '../../../components/text.tsx';
-import { toast } from '../../../components/toast.tsx';
-import { SaveNote, settingValue, useSettingsForm } from '../../system/settings/setting-form.tsx';
-import type { SettingsState } from '../../system/settings/settings-change.tsx';
+import { api } from '#ui/api/client.ts';
+import { Notice } from '#ui/components/notice.tsx';
+import { type Field, withValue } from '#ui/components/record.ts';
+import type { RecordList } from '#ui/components/record-list.tsx';
+import { StatusBadge } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
+import { SaveNote, settingValue, useSettingsForm } from '#ui/pages/system/settings/setting-form.tsx';
+import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
 import { hostAndPort } from './host-and-port.ts';
 import { isSmartHost, passwordTarget, RECIPIENT_MX, type Route, routePosition, shadows } from './route.ts';
 

@@ -1,25 +1,25 @@
 /** The virus scanners for the `scan` action: their settings, their state, and a test. */
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { PageHeader } from '../../../components/layout.tsx';
-import { DataTable } from '../../../components/lists.tsx';
-import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import type { Field } from '../../../components/record.ts';
-import { type RecordList, RecordTable } from '../../../components/record-list.tsx';
-import { Caption, StatusBadge } from '../../../components/text.tsx';
-import { useAction } from '../../../components/use-action.ts';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { PageHeader } from '#ui/components/layout.tsx';
+import { DataTable } from '#ui/components/lists.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import type { Field } from '#ui/components/record.ts';
+import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
+import { Caption, StatusBadge } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
 import {
   SaveNote,
   SourceNotice,
   settingValue,
   useSettingsForm,
   YamlLink,
-} from '../../system/settings/setting-form.tsx';
-import { type SettingsState, WithSettings } from '../../system/settings/settings-change.tsx';
+} from '#ui/pages/system/settings/setting-form.tsx';
+import { type SettingsState, WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
 
 const SCANNERS = 'scan.scanners';
 const REFRESH_MS = 5000;

@@ -1,10 +1,10 @@
 /** TLS requirements for partner domains. Each is a route to the domain's own MX hosts. */
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../../../components/notice.tsx';
-import type { Field } from '../../../components/record.ts';
-import { type RecordList, RecordTable } from '../../../components/record-list.tsx';
-import { SourceNotice } from '../../system/settings/setting-form.tsx';
-import type { SettingsState } from '../../system/settings/settings-change.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import type { Field } from '#ui/components/record.ts';
+import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
+import { SourceNotice } from '#ui/pages/system/settings/setting-form.tsx';
+import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
 import { firstOverlapping, RECIPIENT_MX, type Route } from '../routes/route.ts';
 import { Recipients, ROUTES, serverOf, TlsBadge, tlsOf, useRoutes } from '../routes/use-routes.tsx';
 

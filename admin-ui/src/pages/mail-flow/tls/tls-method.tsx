@@ -1,25 +1,19 @@
 /** The settings of the rules' `tls` method: excluded domains, and how long it waits for an unreachable server. */
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { formatDuration } from '../../../components/format.tsx';
-import { Surface } from '../../../components/layout.tsx';
-import {
-  type ConfigRecord,
-  changedFields,
-  type Field,
-  valueAt,
-  withValue,
-} from '../../../components/record.ts';
-import { RecordDialog } from '../../../components/record-dialog.tsx';
-import { BodyText, Hint } from '../../../components/text.tsx';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { formatDuration } from '#ui/components/format.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { type ConfigRecord, changedFields, type Field, valueAt, withValue } from '#ui/components/record.ts';
+import { RecordDialog } from '#ui/components/record-dialog.tsx';
+import { BodyText, Hint } from '#ui/components/text.tsx';
 import {
   SaveNote,
   SourceNotice,
   settingValue,
   useSettingsForm,
-} from '../../system/settings/setting-form.tsx';
-import type { SettingsState } from '../../system/settings/settings-change.tsx';
+} from '#ui/pages/system/settings/setting-form.tsx';
+import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
 
 const EXCLUDED = 'send.tlsExcludedDomains';
 const FALLBACK = 'send.tlsFallbackAfterMs';

@@ -5,18 +5,18 @@ import { IconLock } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { reasonText } from '../../../api/reasons.ts';
-import type { HostTls, TlsCheck, TlsResults } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { formatNumber } from '../../../components/format.tsx';
-import { InlineForm } from '../../../components/forms.tsx';
-import { Card, EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
-import type { Column } from '../../../components/list-view.ts';
-import { DataTable } from '../../../components/lists.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
+import { api } from '#ui/api/client.ts';
+import { reasonText } from '#ui/api/reasons.ts';
+import type { HostTls, TlsCheck, TlsResults } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { formatNumber } from '#ui/components/format.tsx';
+import { InlineForm } from '#ui/components/forms.tsx';
+import { Card, EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { DataTable } from '#ui/components/lists.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
 import {
   BodyText,
   Caption,
@@ -25,10 +25,10 @@ import {
   LongText,
   StatusBadge,
   type Tone,
-} from '../../../components/text.tsx';
-import { useAction } from '../../../components/use-action.ts';
-import { useForm } from '../../../components/use-form.ts';
-import { WithSettings } from '../../system/settings/settings-change.tsx';
+} from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { useForm } from '#ui/components/use-form.ts';
+import { WithSettings } from '#ui/pages/system/settings/settings-change.tsx';
 import { PartnerTls } from './partner-tls.tsx';
 import { TlsMethod } from './tls-method.tsx';
 

@@ -3,16 +3,16 @@
 import { NativeSelect, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { ALL_QUERIES } from '../../../api/query-client.ts';
-import type { SignInState } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { DangerButton, RowButton } from '../../../components/buttons.tsx';
-import { badgeColumn } from '../../../components/columns.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Surface } from '../../../components/layout.tsx';
-import { DataTable } from '../../../components/lists.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { ALL_QUERIES } from '#ui/api/query-client.ts';
+import type { SignInState } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
+import { badgeColumn } from '#ui/components/columns.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { DataTable } from '#ui/components/lists.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 type Account = SignInState['accounts'][number];
 type ActionName = 'removeFactor' | 'bind';

@@ -4,17 +4,17 @@ import { Checkbox, Group, PasswordInput, Stack, Textarea, TextInput } from '@man
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { ALL_QUERIES } from '../../../api/query-client.ts';
-import type { SignInState } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { type FieldProps, NumberField, SelectField, TextField } from '../../../components/fields.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Surface } from '../../../components/layout.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { BodyText, Caption } from '../../../components/text.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { ALL_QUERIES } from '#ui/api/query-client.ts';
+import type { SignInState } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { type FieldProps, NumberField, SelectField, TextField } from '#ui/components/fields.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { BodyText, Caption } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 import { ROLES, rolesQuery } from '../roles.ts';
 
 type Provider = NonNullable<SignInState['provider']>;

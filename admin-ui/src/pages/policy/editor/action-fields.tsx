@@ -2,9 +2,9 @@
 
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { SelectField, TextField } from '../../../components/fields.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { Hint } from '../../../components/text.tsx';
+import { SelectField, TextField } from '#ui/components/fields.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { Hint } from '#ui/components/text.tsx';
 import { RouteField } from './route-field.tsx';
 import {
   type ActionProps,

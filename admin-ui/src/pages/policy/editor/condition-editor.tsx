@@ -3,10 +3,10 @@
 import { Group, Stack } from '@mantine/core';
 import { IconPlus, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
-import type { Condition } from '../../../api/types.ts';
-import { IconButton, SubtleButton } from '../../../components/buttons.tsx';
-import { SelectField } from '../../../components/fields.tsx';
-import { timeZone } from '../../../components/time-zone.ts';
+import type { Condition } from '#ui/api/types.ts';
+import { IconButton, SubtleButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
+import { timeZone } from '#ui/components/time-zone.ts';
 import {
   type Group as ConditionGroup,
   type ConditionKind,

@@ -4,8 +4,8 @@
  */
 import { queryOptions, useQuery } from '@tanstack/react-query';
 import i18next, { type TFunction } from 'i18next';
-import { api } from '../../../api/client.ts';
-import type { Condition } from '../../../api/types.ts';
+import { api } from '#ui/api/client.ts';
+import type { Condition } from '#ui/api/types.ts';
 
 type KeysOfUnion<T> = T extends unknown ? keyof T : never;
 export type ConditionKind = KeysOfUnion<Condition>;

@@ -1,8 +1,8 @@
 /** The operand field for each kind of condition. */
 import { Group, TagsInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { type FieldProps, NumberField, SelectField, TextField } from '../../../components/fields.tsx';
-import { splitList } from '../../../components/use-form.ts';
+import { type FieldProps, NumberField, SelectField, TextField } from '#ui/components/fields.tsx';
+import { splitList } from '#ui/components/use-form.ts';
 import { type ConditionField, conditionText, type SingleKind } from './condition-kinds.ts';
 import type { Content } from './content-condition.ts';
 import { ContentValue } from './content-value.tsx';

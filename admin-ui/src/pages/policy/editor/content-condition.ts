@@ -1,5 +1,5 @@
 /** The value of a `content` condition. */
-import type { Condition } from '../../../api/types.ts';
+import type { Condition } from '#ui/api/types.ts';
 
 export type Content = Extract<Condition, { content: unknown }>['content'];
 

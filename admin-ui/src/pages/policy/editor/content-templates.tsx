@@ -2,9 +2,9 @@
 import { Checkbox, Radio, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { dialogTexts, FormDialog } from '../../../components/form-dialog.tsx';
+import { api } from '#ui/api/client.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { dialogTexts, FormDialog } from '#ui/components/form-dialog.tsx';
 import { uniqueName } from './rule-templates.ts';
 import type { Draft } from './use-draft.ts';
 

@@ -1,14 +1,14 @@
 /** Protected conversations: the offer to add their rule, and their settings. */
 import { Stack, TagsInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { RuleSet } from '../../../api/types.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { SelectField } from '../../../components/fields.tsx';
-import { Card } from '../../../components/layout.tsx';
-import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { Hint } from '../../../components/text.tsx';
-import { useAction } from '../../../components/use-action.ts';
+import { api } from '#ui/api/client.ts';
+import type { RuleSet } from '#ui/api/types.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { Hint } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
 import { uniqueName } from './rule-templates.ts';
 import { withOptional } from './shared-fields.tsx';
 import type { Draft } from './use-draft.ts';

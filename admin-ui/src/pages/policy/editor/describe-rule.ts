@@ -1,7 +1,7 @@
 /** Describes conditions and actions as pairs of label and value, which read correctly in every language. Pure. */
 import i18next, { type TFunction } from 'i18next';
-import type { Action, Condition, Pass } from '../../../api/types.ts';
-import { formatNumber } from '../../../components/format.tsx';
+import type { Action, Condition, Pass } from '#ui/api/types.ts';
+import { formatNumber } from '#ui/components/format.tsx';
 import {
   type ConditionField,
   type ConditionKinds,

@@ -3,8 +3,8 @@
 import { Autocomplete, Group, TagsInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { directoryNamesQuery } from '../../../api/queries.ts';
-import { type FieldProps, SelectField } from '../../../components/fields.tsx';
+import { directoryNamesQuery } from '#ui/api/queries.ts';
+import { type FieldProps, SelectField } from '#ui/components/fields.tsx';
 import { conditionText } from './condition-kinds.ts';
 import { useListNames } from './policy-context.ts';
 import { focusIfEmpty } from './shared-fields.tsx';

@@ -3,11 +3,11 @@ import { Group, Textarea, TextInput } from '@mantine/core';
 import { IconTrash } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { IconButton, SecondaryButton } from '../../../components/buttons.tsx';
-import { InlineForm } from '../../../components/forms.tsx';
-import { Card } from '../../../components/layout.tsx';
-import { Hint, Problems } from '../../../components/text.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { IconButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { InlineForm } from '#ui/components/forms.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { Hint, Problems } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 import { withOptional } from './shared-fields.tsx';
 
 type NamedLists = Readonly<Record<string, readonly string[]>>;

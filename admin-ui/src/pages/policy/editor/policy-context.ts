@@ -1,6 +1,6 @@
 /** Which rule set the page shows (the common one, or an organisation's), and the names that it defines. */
 import { createContext, useContext } from 'react';
-import type { RuleSet } from '../../../api/types.ts';
+import type { RuleSet } from '#ui/api/types.ts';
 
 /** The names defined by the rule set being edited, for the condition fields that refer to them. */
 const RuleSetNames = createContext<Pick<RuleSet, 'lists' | 'days'>>({});

@@ -1,10 +1,10 @@
 /** Chooses one of the gateway's named routes. */
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { type FieldProps, SelectField } from '../../../components/fields.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { Hint } from '../../../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import { type FieldProps, SelectField } from '#ui/components/fields.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { Hint } from '#ui/components/text.tsx';
 import { usePolicyScope } from './policy-context.ts';
 
 export function RouteField({ value, onChange }: FieldProps<string>) {

@@ -3,10 +3,10 @@
 import { Group, Stack, Switch } from '@mantine/core';
 import { IconPlus, IconTrash, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
-import type { Action, Pass, Rule } from '../../../api/types.ts';
-import { AddButton, IconButton, SubtleButton } from '../../../components/buttons.tsx';
-import { SelectField, TextField } from '../../../components/fields.tsx';
-import { RowTitle } from '../../../components/text.tsx';
+import type { Action, Pass, Rule } from '#ui/api/types.ts';
+import { AddButton, IconButton, SubtleButton } from '#ui/components/buttons.tsx';
+import { SelectField, TextField } from '#ui/components/fields.tsx';
+import { RowTitle } from '#ui/components/text.tsx';
 import { ActionFields } from './action-fields.tsx';
 import { ConditionEditor } from './condition-editor.tsx';
 import { withOptional } from './shared-fields.tsx';

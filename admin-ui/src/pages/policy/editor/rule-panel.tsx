@@ -2,12 +2,12 @@
 import { Button, Group, Menu, Stack } from '@mantine/core';
 import { Fragment, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import type { Rule } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { AddButton, SecondaryButton } from '../../../components/buttons.tsx';
-import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { SidePanel } from '../../../components/side-panel.tsx';
-import { Hint, Problems } from '../../../components/text.tsx';
+import type { Rule } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { AddButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { SidePanel } from '#ui/components/side-panel.tsx';
+import { Hint, Problems } from '#ui/components/text.tsx';
 import { RuleSetNamesProvider } from './policy-context.ts';
 import { lacksValue, RuleEditor } from './rule-editor.tsx';
 import {

@@ -2,10 +2,10 @@
 
 import { Checkbox, Group, Radio, Stack, Switch } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { RuleSet } from '../../../api/types.ts';
-import { type FieldProps, SelectField } from '../../../components/fields.tsx';
-import { Card, Surface } from '../../../components/layout.tsx';
-import { Hint } from '../../../components/text.tsx';
+import type { RuleSet } from '#ui/api/types.ts';
+import { type FieldProps, SelectField } from '#ui/components/fields.tsx';
+import { Card, Surface } from '#ui/components/layout.tsx';
+import { Hint } from '#ui/components/text.tsx';
 
 type SwitchName =
   'autocrypt' | 'detachKeys' | 'commandsMayUnprotect' | 'contentNotices' | 'stripAutomaticMessages';

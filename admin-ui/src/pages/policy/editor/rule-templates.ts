@@ -1,5 +1,5 @@
 /** The templates for a new rule, and the position at which a new rule takes effect. Pure. */
-import type { Action, Condition, Rule } from '../../../api/types.ts';
+import type { Action, Condition, Rule } from '#ui/api/types.ts';
 import { NEW_CONTENT } from './content-condition.ts';
 
 const OUTGOING: Condition = { direction: 'outgoing' };

@@ -3,8 +3,8 @@
 import { Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { problemText } from '../../../api/reasons.ts';
-import type { RuleSet, SourceProblem } from '../../../api/types.ts';
+import { problemText } from '#ui/api/reasons.ts';
+import type { RuleSet, SourceProblem } from '#ui/api/types.ts';
 import { CommandsEditor } from './commands-editor.tsx';
 import { ConversationOptions } from './conversations.tsx';
 import { NamesEditor } from './names-editor.tsx';

@@ -3,9 +3,9 @@
 import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import type { Action } from '../../../api/types.ts';
-import { type FieldProps, NumberField, SelectField, TextField } from '../../../components/fields.tsx';
-import { splitList } from '../../../components/use-form.ts';
+import type { Action } from '#ui/api/types.ts';
+import { type FieldProps, NumberField, SelectField, TextField } from '#ui/components/fields.tsx';
+import { splitList } from '#ui/components/use-form.ts';
 import { SignInField } from './sign-in-field.tsx';
 
 type KeyKind = 'smime' | 'openpgp';

@@ -2,10 +2,10 @@
 import { Checkbox, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import type { FieldProps } from '../../../components/fields.tsx';
-import { Notice } from '../../../components/notice.tsx';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import type { FieldProps } from '#ui/components/fields.tsx';
+import { Notice } from '#ui/components/notice.tsx';
 
 const METHODS = ['password', 'sms', 'email'] as const;
 type Method = (typeof METHODS)[number];

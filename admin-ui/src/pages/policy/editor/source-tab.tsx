@@ -3,10 +3,10 @@ import { Anchor, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useRef } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { problemText } from '../../../api/reasons.ts';
-import type { SourceProblem } from '../../../api/types.ts';
-import { QueryResult } from '../../../components/query-result.tsx';
+import { api } from '#ui/api/client.ts';
+import { problemText } from '#ui/api/reasons.ts';
+import type { SourceProblem } from '#ui/api/types.ts';
+import { QueryResult } from '#ui/components/query-result.tsx';
 import type { Draft } from './use-draft.ts';
 
 /** `saved` is the source to show unless there are edits. Without `draft`, it is read-only. */

@@ -1,14 +1,14 @@
 /** The operator's working copy of a rule set: the unsaved edits, else the saved draft, else the published rules. */
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { VIEWED_AT } from '../../../api/past.ts';
-import { invalidate } from '../../../api/query-client.ts';
-import { problemText } from '../../../api/reasons.ts';
-import type { PolicyState, Rule, RuleSet, SourceProblem } from '../../../api/types.ts';
-import { useUnsavedEdits } from '../../../auth/unsaved-edits.ts';
-import { useCan, useSession } from '../../../auth/use-session.ts';
-import { useAction } from '../../../components/use-action.ts';
+import { api } from '#ui/api/client.ts';
+import { VIEWED_AT } from '#ui/api/past.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import { problemText } from '#ui/api/reasons.ts';
+import type { PolicyState, Rule, RuleSet, SourceProblem } from '#ui/api/types.ts';
+import { useUnsavedEdits } from '#ui/auth/unsaved-edits.ts';
+import { useCan, useSession } from '#ui/auth/use-session.ts';
+import { useAction } from '#ui/components/use-action.ts';
 import { usePolicyScope } from './policy-context.ts';
 
 interface Edits {

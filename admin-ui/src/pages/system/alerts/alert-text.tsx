@@ -3,11 +3,11 @@
 import { Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { Alert } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { formatDateTime, formatTime } from '../../../components/format.tsx';
-import { TextLink } from '../../../components/links.tsx';
-import { Notice } from '../../../components/notice.tsx';
+import type { Alert } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { formatDateTime, formatTime } from '#ui/components/format.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { Notice } from '#ui/components/notice.tsx';
 
 /** The procedure that each page requires, by URL prefix. The first match wins. */
 const REQUIRED_PROCEDURES: Readonly<Record<string, string>> = {

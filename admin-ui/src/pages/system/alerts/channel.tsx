@@ -3,19 +3,19 @@
 import { Box, FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { IconBell } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { DangerButton, RowButton } from '../../../components/buttons.tsx';
-import { RadioGroupField } from '../../../components/fields.tsx';
-import { fileAsBase64 } from '../../../components/files.ts';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatDateTime } from '../../../components/format.tsx';
-import { EmptyList } from '../../../components/layout.tsx';
-import { DataTable } from '../../../components/lists.tsx';
-import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { StatusBadge } from '../../../components/text.tsx';
-import { useAction } from '../../../components/use-action.ts';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
+import { RadioGroupField } from '#ui/components/fields.tsx';
+import { fileAsBase64 } from '#ui/components/files.ts';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { formatDateTime } from '#ui/components/format.tsx';
+import { EmptyList } from '#ui/components/layout.tsx';
+import { DataTable } from '#ui/components/lists.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { StatusBadge } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { useForm } from '#ui/components/use-form.ts';
 
 export type Channel = Awaited<ReturnType<typeof api.alarms.channels.query>>[number];
 

@@ -3,13 +3,13 @@
 import { Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { RowButton } from '../../../components/buttons.tsx';
-import { dialogTexts, ReasonButton } from '../../../components/form-dialog.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { Hint } from '../../../components/text.tsx';
-import { toast } from '../../../components/toast.tsx';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { RowButton } from '#ui/components/buttons.tsx';
+import { dialogTexts, ReasonButton } from '#ui/components/form-dialog.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { Hint } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
 
 const REFRESH_MS = 5_000; // A change takes effect after a restart.
 

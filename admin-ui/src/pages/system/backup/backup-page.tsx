@@ -5,21 +5,21 @@ import { IconArchive } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { ActionButton, CopyTextButton, RowButton } from '../../../components/buttons.tsx';
-import { badgeColumn } from '../../../components/columns.tsx';
-import { saveFile } from '../../../components/files.ts';
-import { ReasonButton } from '../../../components/form-dialog.tsx';
-import { formatBytes } from '../../../components/format.tsx';
-import { Card, EmptyList, PageHeader, Surface } from '../../../components/layout.tsx';
-import type { Column } from '../../../components/list-view.ts';
-import { DataTable } from '../../../components/lists.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { SidePanel } from '../../../components/side-panel.tsx';
-import { BodyText, Hint, LongText, StatusBadge, type Tone } from '../../../components/text.tsx';
-import { useAction } from '../../../components/use-action.ts';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { ActionButton, CopyTextButton, RowButton } from '#ui/components/buttons.tsx';
+import { badgeColumn } from '#ui/components/columns.tsx';
+import { saveFile } from '#ui/components/files.ts';
+import { ReasonButton } from '#ui/components/form-dialog.tsx';
+import { formatBytes } from '#ui/components/format.tsx';
+import { Card, EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { DataTable } from '#ui/components/lists.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { SidePanel } from '#ui/components/side-panel.tsx';
+import { BodyText, Hint, LongText, StatusBadge, type Tone } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
 import {
   BACKUPS_KEY,
   type BackupPlan,

@@ -4,12 +4,12 @@ import { Progress, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { formatBytes, formatDateTime, Time } from '../../../components/format.tsx';
-import { Surface } from '../../../components/layout.tsx';
-import { TextLink } from '../../../components/links.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { BodyText, Hint, StatusBadge } from '../../../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import { formatBytes, formatDateTime, Time } from '#ui/components/format.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { BodyText, Hint, StatusBadge } from '#ui/components/text.tsx';
 
 /** The result of the restore test, or the reason why the backup failed. */
 export function detailOf({ end }: BackupRun, t: TFunction): string {

@@ -3,16 +3,16 @@
 import { Group, NativeSelect, PasswordInput, Textarea, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { TextError } from '../../../api/error-text.ts';
-import { RowButton } from '../../../components/buttons.tsx';
-import { NumberField, RadioGroupField } from '../../../components/fields.tsx';
-import { saveFile } from '../../../components/files.ts';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatTime } from '../../../components/format.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { timeZone } from '../../../components/time-zone.ts';
-import { type Form, useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { TextError } from '#ui/api/error-text.ts';
+import { RowButton } from '#ui/components/buttons.tsx';
+import { NumberField, RadioGroupField } from '#ui/components/fields.tsx';
+import { saveFile } from '#ui/components/files.ts';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { formatTime } from '#ui/components/format.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { timeZone } from '#ui/components/time-zone.ts';
+import { type Form, useForm } from '#ui/components/use-form.ts';
 import { newAgeKey } from './age-key.ts';
 import { BACKUPS_KEY, type BackupPlan } from './backup-status.tsx';
 

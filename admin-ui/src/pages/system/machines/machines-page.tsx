@@ -4,17 +4,17 @@ import { Button, Checkbox, Group, NativeSelect, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { RowButton, SecondaryButton } from '../../../components/buttons.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatBytes, formatDateTime, formatDuration, locale } from '../../../components/format.tsx';
-import { Card, PageHeader, Surface } from '../../../components/layout.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { Table } from '../../../components/table.tsx';
-import { BodyText, Hint, LongText, StatusBadge } from '../../../components/text.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { formatBytes, formatDateTime, formatDuration, locale } from '#ui/components/format.tsx';
+import { Card, PageHeader, Surface } from '#ui/components/layout.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { Table } from '#ui/components/table.tsx';
+import { BodyText, Hint, LongText, StatusBadge } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 const POLL_MS = 3000; // An operator who is draining a gateway watches the count fall.
 

@@ -7,16 +7,16 @@ import { Button, Checkbox, Group, NativeSelect, Text, Textarea, TextInput } from
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api, isApiError } from '../../../api/client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { actionProps, SecondaryButton } from '../../../components/buttons.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatDateTime, formatDuration, formatTime } from '../../../components/format.tsx';
-import { Card, PageHeader } from '../../../components/layout.tsx';
-import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { BodyText, LongText, StatusBadge } from '../../../components/text.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { api, isApiError } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { formatDateTime, formatDuration, formatTime } from '#ui/components/format.tsx';
+import { Card, PageHeader } from '#ui/components/layout.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { BodyText, LongText, StatusBadge } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 const POLL_MS = 2000;
 

@@ -4,21 +4,21 @@ import { Checkbox, FileInput, Group, PasswordInput, Text, TextInput } from '@man
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { badgeColumn } from '../../../components/columns.tsx';
-import { RadioGroupField } from '../../../components/fields.tsx';
-import { fileAsBase64, requireUploadable } from '../../../components/files.ts';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { formatDate, formatDateTime } from '../../../components/format.tsx';
-import { Card, PageHeader } from '../../../components/layout.tsx';
-import { DataTable } from '../../../components/lists.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { BodyText, LongText, StatusBadge } from '../../../components/text.tsx';
-import { toast } from '../../../components/toast.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { badgeColumn } from '#ui/components/columns.tsx';
+import { RadioGroupField } from '#ui/components/fields.tsx';
+import { fileAsBase64, requireUploadable } from '#ui/components/files.ts';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { formatDate, formatDateTime } from '#ui/components/format.tsx';
+import { Card, PageHeader } from '#ui/components/layout.tsx';
+import { DataTable } from '#ui/components/lists.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { BodyText, LongText, StatusBadge } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 
 const POLL_MS = 3000; // An ACME order takes seconds.
 const SOON_MS = 14 * 86_400_000; // The same threshold as the alert.

@@ -1,16 +1,16 @@
 /** The expert view of one setting: its value as YAML. */
 import { Textarea } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { errorText } from '../../../api/error-text.ts';
-import { ActionButton } from '../../../components/buttons.tsx';
-import { SelectField } from '../../../components/fields.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { BodyText } from '../../../components/text.tsx';
-import { timeZonesWith } from '../../../components/time-zone.ts';
-import { useAction } from '../../../components/use-action.ts';
-import { type Form, useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { errorText } from '#ui/api/error-text.ts';
+import { ActionButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { BodyText } from '#ui/components/text.tsx';
+import { timeZonesWith } from '#ui/components/time-zone.ts';
+import { useAction } from '#ui/components/use-action.ts';
+import { type Form, useForm } from '#ui/components/use-form.ts';
 import { useComparison } from './cluster-settings.tsx';
 import { settingDescription, settingLabel } from './setting-texts.ts';
 import { dimensionOf, withUnits } from './setting-value.ts';

@@ -1,13 +1,13 @@
 /** Reads and saves settings for a form, and says where their values are stored. */
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { TextError } from '../../../api/error-text.ts';
-import { invalidate } from '../../../api/query-client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { ButtonLink } from '../../../components/links.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { Hint } from '../../../components/text.tsx';
-import { toast } from '../../../components/toast.tsx';
+import { api } from '#ui/api/client.ts';
+import { TextError } from '#ui/api/error-text.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { ButtonLink } from '#ui/components/links.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { Hint } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
 import { settingLabel } from './setting-texts.ts';
 import { type SettingsEntry, type SettingsState, useFollowChange, useScopeName } from './settings-change.tsx';
 

@@ -1,6 +1,6 @@
 /** Formats the value of a setting with its unit, which is the suffix of its name. */
 import type { TFunction } from 'i18next';
-import { formatBytes, formatDuration } from '../../../components/format.tsx';
+import { formatBytes, formatDuration } from '#ui/components/format.tsx';
 
 const UNITS = {
   size: [

@@ -4,12 +4,12 @@ import { SimpleGrid, Stack } from '@mantine/core';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { invalidate } from '../../../api/query-client.ts';
-import { formatDateTime } from '../../../components/format.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { Caption, RowTitle } from '../../../components/text.tsx';
+import { api } from '#ui/api/client.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import { formatDateTime } from '#ui/components/format.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { Caption, RowTitle } from '#ui/components/text.tsx';
 import { settingLabel } from './setting-texts.ts';
 
 /** Shows that a settings change is being applied, or why it was rolled back. */

@@ -4,14 +4,14 @@ import { Button, Group, List, Stack, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { ALL_QUERIES, invalidate } from '../../../api/query-client.ts';
-import { actionProps } from '../../../components/buttons.tsx';
-import { RadioGroupField } from '../../../components/fields.tsx';
-import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { useForm } from '../../../components/use-form.ts';
-import { PublicRootsNotice } from '../../certificates/trust-notices.tsx';
+import { api } from '#ui/api/client.ts';
+import { ALL_QUERIES, invalidate } from '#ui/api/query-client.ts';
+import { actionProps } from '#ui/components/buttons.tsx';
+import { RadioGroupField } from '#ui/components/fields.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { useForm } from '#ui/components/use-form.ts';
+import { PublicRootsNotice } from '#ui/pages/certificates/trust-notices.tsx';
 import { AlertList } from '../alerts/alert-text.tsx';
 import {
   RestartNotice,

@@ -2,10 +2,10 @@
 import { Group, Stack, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { CopyTextButton } from '../../../components/buttons.tsx';
-import { TextLink } from '../../../components/links.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { BodyText } from '../../../components/text.tsx';
+import { CopyTextButton } from '#ui/components/buttons.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { BodyText } from '#ui/components/text.tsx';
 import { AlertList } from '../alerts/alert-text.tsx';
 import { Findings } from './findings.tsx';
 import { TestMessage } from './test-message.tsx';

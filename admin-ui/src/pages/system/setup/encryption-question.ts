@@ -1,6 +1,6 @@
 /** The third step of the setup wizard: when to encrypt, what recipients without a key get, and what happens to the rest. */
 
-import { splitList } from '../../../components/use-form.ts';
+import { splitList } from '#ui/components/use-form.ts';
 import { CHECKED, type Field, type Question, radioField, type StepValues, textField } from './question.ts';
 import type { Answers, SetupState } from './use-setup.ts';
 

@@ -1,7 +1,7 @@
 /** The findings of a test, each with its cause and remedy. */
 import { Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { Notice } from '../../../components/notice.tsx';
+import { Notice } from '#ui/components/notice.tsx';
 import type { Finding } from './use-setup.ts';
 
 export function Findings({ findings = [] }: { findings: readonly Finding[] | undefined }) {

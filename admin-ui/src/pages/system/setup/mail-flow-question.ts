@@ -1,6 +1,6 @@
 /** The second step of the setup wizard: what is behind the gateway, and what is in front of it. `tryOut` is demo mode. */
 
-import { splitList } from '../../../components/use-form.ts';
+import { splitList } from '#ui/components/use-form.ts';
 import { type Question, radioField, type StepValues, textField } from './question.ts';
 import type { Answers, SetupState } from './use-setup.ts';
 

@@ -1,8 +1,8 @@
 /** The first step of the setup wizard: the organisation, its domains and the gateway's name. `tryOut` is demo mode. */
 
 import i18next from 'i18next';
-import { timeZone } from '../../../components/time-zone.ts';
-import { splitList } from '../../../components/use-form.ts';
+import { timeZone } from '#ui/components/time-zone.ts';
+import { splitList } from '#ui/components/use-form.ts';
 import { type Question, radioField, type StepValues, textField } from './question.ts';
 import type { Answers, SetupState } from './use-setup.ts';
 

@@ -2,12 +2,12 @@
 import { Button, Group, Stack } from '@mantine/core';
 import { useRef } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { SecondaryButton } from '../../../components/buttons.tsx';
-import { StackForm } from '../../../components/forms.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { useAction } from '../../../components/use-action.ts';
-import { type Form, useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { StackForm } from '#ui/components/forms.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { type Form, useForm } from '#ui/components/use-form.ts';
 import { Findings } from './findings.tsx';
 import { type Field, fieldsAtFault, type Question, type StepValues } from './question.ts';
 import { QuestionField } from './question-field.tsx';

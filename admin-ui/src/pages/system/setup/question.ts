@@ -1,7 +1,7 @@
 /** What a step of the setup wizard consists of, and how the gateway's errors map to its fields. */
 
-import { isApiError } from '../../../api/client.ts';
-import { splitList } from '../../../components/use-form.ts';
+import { isApiError } from '#ui/api/client.ts';
+import { splitList } from '#ui/components/use-form.ts';
 import type { Answers, SetupState } from './use-setup.ts';
 
 /** The values as entered. A checkbox is `CHECKED` or empty. */

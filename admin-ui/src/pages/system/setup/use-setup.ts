@@ -1,6 +1,6 @@
 /** The setup wizard's server-side state. */
 import { queryOptions, useQuery } from '@tanstack/react-query';
-import { api } from '../../../api/client.ts';
+import { api } from '#ui/api/client.ts';
 
 export type SetupState = Awaited<ReturnType<typeof api.setup.state.query>>;
 export type Answers = SetupState['answers'];

@@ -2,16 +2,16 @@
 import { DataList, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { UserSource, UserView } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { Time } from '../../../components/format.tsx';
-import { Surface } from '../../../components/layout.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { Fact, Hint, StatusBadge } from '../../../components/text.tsx';
-import { conditionKindsQuery } from '../../policy/editor/condition-kinds.ts';
-import { describeCondition } from '../../policy/editor/describe-rule.ts';
+import { api } from '#ui/api/client.ts';
+import type { UserSource, UserView } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { Time } from '#ui/components/format.tsx';
+import { Surface } from '#ui/components/layout.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { Fact, Hint, StatusBadge } from '#ui/components/text.tsx';
+import { conditionKindsQuery } from '#ui/pages/policy/editor/condition-kinds.ts';
+import { describeCondition } from '#ui/pages/policy/editor/describe-rule.ts';
 
 export function DirectoryFacts({ address }: { address: string }) {
   const { t } = useTranslation();

@@ -3,17 +3,17 @@
 import { DataList } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { RouteExplanation } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { ActionButton } from '../../../components/buttons.tsx';
-import { Card } from '../../../components/layout.tsx';
-import { TextLink } from '../../../components/links.tsx';
-import { ErrorNotice, Notice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { Fact, Hint } from '../../../components/text.tsx';
-import { useAction } from '../../../components/use-action.ts';
-import { CheckResult } from '../../mail-flow/tls/tls-page.tsx';
+import { api } from '#ui/api/client.ts';
+import type { RouteExplanation } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { ActionButton } from '#ui/components/buttons.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { TextLink } from '#ui/components/links.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { Fact, Hint } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { CheckResult } from '#ui/pages/mail-flow/tls/tls-page.tsx';
 
 export function DomainDelivery({ domain, isOurs }: { domain: string; isOurs: boolean }) {
   const { t } = useTranslation();

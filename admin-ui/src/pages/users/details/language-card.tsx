@@ -2,12 +2,12 @@
 
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { SelectField } from '../../../components/fields.tsx';
-import { Card } from '../../../components/layout.tsx';
-import { ErrorNotice } from '../../../components/notice.tsx';
-import { useAction } from '../../../components/use-action.ts';
+import { api } from '#ui/api/client.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SelectField } from '#ui/components/fields.tsx';
+import { Card } from '#ui/components/layout.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
+import { useAction } from '#ui/components/use-action.ts';
 
 const LANGUAGES = ['en', 'de', 'nl', 'fr'] as const;
 type Language = (typeof LANGUAGES)[number];

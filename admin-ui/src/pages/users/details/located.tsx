@@ -2,11 +2,11 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { LocatedName } from '../../../api/types.ts';
-import { PageHeader } from '../../../components/layout.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
+import { api } from '#ui/api/client.ts';
+import type { LocatedName } from '#ui/api/types.ts';
+import { PageHeader } from '#ui/components/layout.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
 import { LookUpButton } from '../look-up-button.tsx';
 
 interface LocatedProps {

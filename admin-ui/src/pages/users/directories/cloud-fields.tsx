@@ -2,11 +2,11 @@
 import { Checkbox, FileInput, PasswordInput, Stack, Text } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import type { DirectorySettings } from '../../../api/types.ts';
-import { TextField, TrustedCaField } from '../../../components/fields.tsx';
-import { BodyText } from '../../../components/text.tsx';
-import { toastError } from '../../../components/toast.tsx';
-import type { Form } from '../../../components/use-form.ts';
+import type { DirectorySettings } from '#ui/api/types.ts';
+import { TextField, TrustedCaField } from '#ui/components/fields.tsx';
+import { BodyText } from '#ui/components/text.tsx';
+import { toastError } from '#ui/components/toast.tsx';
+import type { Form } from '#ui/components/use-form.ts';
 import type { CloudDirectory } from './new-directory.ts';
 
 interface CloudFieldsProps {

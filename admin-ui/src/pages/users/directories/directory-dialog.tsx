@@ -3,16 +3,16 @@
 import { Button, Group, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { DirectorySettings, DirectoryTest } from '../../../api/types.ts';
-import { ActionButton, SecondaryButton } from '../../../components/buttons.tsx';
-import { Dialog } from '../../../components/dialog.tsx';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { StackForm } from '../../../components/forms.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { LongText, RowTitle } from '../../../components/text.tsx';
-import { useAction } from '../../../components/use-action.ts';
-import { type Form, useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { DirectorySettings, DirectoryTest } from '#ui/api/types.ts';
+import { ActionButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { Dialog } from '#ui/components/dialog.tsx';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { StackForm } from '#ui/components/forms.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { LongText, RowTitle } from '#ui/components/text.tsx';
+import { useAction } from '#ui/components/use-action.ts';
+import { type Form, useForm } from '#ui/components/use-form.ts';
 import {
   BindStep,
   CertificatesStep,

@@ -5,12 +5,12 @@
 import { Button } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import type { DirectoryRow, HaltReason } from '../../../api/types.ts';
-import { useCan } from '../../../auth/use-session.ts';
-import { SubtleButton } from '../../../components/buttons.tsx';
-import { Time } from '../../../components/format.tsx';
-import type { Column } from '../../../components/list-view.ts';
-import { BodyText, Caption, StatusBadge, type Tone } from '../../../components/text.tsx';
+import type { DirectoryRow, HaltReason } from '#ui/api/types.ts';
+import { useCan } from '#ui/auth/use-session.ts';
+import { SubtleButton } from '#ui/components/buttons.tsx';
+import { Time } from '#ui/components/format.tsx';
+import type { Column } from '#ui/components/list-view.ts';
+import { BodyText, Caption, StatusBadge, type Tone } from '#ui/components/text.tsx';
 
 interface DirectoryActionsProps {
   readonly row: DirectoryRow;

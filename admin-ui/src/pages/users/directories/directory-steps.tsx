@@ -2,8 +2,8 @@
 import { Checkbox, PasswordInput, TagsInput, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { directoryNamesQuery } from '../../../api/queries.ts';
-import type { DirectorySettings } from '../../../api/types.ts';
+import { directoryNamesQuery } from '#ui/api/queries.ts';
+import type { DirectorySettings } from '#ui/api/types.ts';
 import {
   changedUser,
   NumberField,
@@ -11,8 +11,8 @@ import {
   StartTlsField,
   TextField,
   TrustedCaField,
-} from '../../../components/fields.tsx';
-import type { Form } from '../../../components/use-form.ts';
+} from '#ui/components/fields.tsx';
+import type { Form } from '#ui/components/use-form.ts';
 import { CloudFields } from './cloud-fields.tsx';
 import { type DirectoryKind, hostOf, isServer, serverOf, withKind } from './new-directory.ts';
 

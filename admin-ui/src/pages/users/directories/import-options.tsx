@@ -3,11 +3,11 @@ import { Autocomplete, Checkbox, SimpleGrid, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import type { api } from '../../../api/client.ts';
-import { directoryListsQuery } from '../../../api/queries.ts';
-import type { FileImport } from '../../../api/types.ts';
-import { SelectField } from '../../../components/fields.tsx';
-import { Hint } from '../../../components/text.tsx';
+import type { api } from '#ui/api/client.ts';
+import { directoryListsQuery } from '#ui/api/queries.ts';
+import type { FileImport } from '#ui/api/types.ts';
+import { SelectField } from '#ui/components/fields.tsx';
+import { Hint } from '#ui/components/text.tsx';
 
 export type ImportOptions = Required<
   Omit<Parameters<typeof api.directory.preview.mutate>[0], 'base64' | 'allRows'>

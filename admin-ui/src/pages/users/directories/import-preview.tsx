@@ -1,9 +1,9 @@
 /** The preview of an import: counts, then samples of each kind of change, then warnings. */
 import { Text } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import type { ImportPreview } from '../../../api/types.ts';
-import { Notice } from '../../../components/notice.tsx';
-import { RowTitle } from '../../../components/text.tsx';
+import type { ImportPreview } from '#ui/api/types.ts';
+import { Notice } from '#ui/components/notice.tsx';
+import { RowTitle } from '#ui/components/text.tsx';
 
 export function ImportPreviewView({ preview }: { preview: ImportPreview }) {
   const { t } = useTranslation();

@@ -2,14 +2,14 @@
 import { Button, Group, Stack } from '@mantine/core';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { errorText } from '../../../api/error-text.ts';
-import { invalidate } from '../../../api/query-client.ts';
-import { problemText } from '../../../api/reasons.ts';
-import type { FileImport } from '../../../api/types.ts';
-import type { Column } from '../../../components/list-view.ts';
-import { DataTable } from '../../../components/lists.tsx';
-import { Notice } from '../../../components/notice.tsx';
+import { api } from '#ui/api/client.ts';
+import { errorText } from '#ui/api/error-text.ts';
+import { invalidate } from '#ui/api/query-client.ts';
+import { problemText } from '#ui/api/reasons.ts';
+import type { FileImport } from '#ui/api/types.ts';
+import type { Column } from '#ui/components/list-view.ts';
+import { DataTable } from '#ui/components/lists.tsx';
+import { Notice } from '#ui/components/notice.tsx';
 import { ImportPreviewView } from './import-preview.tsx';
 
 type Row = FileImport['rows'][number];

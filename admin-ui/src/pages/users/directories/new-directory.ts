@@ -1,5 +1,5 @@
 /** Defaults and input helpers for a directory's settings. */
-import type { DirectorySettings } from '../../../api/types.ts';
+import type { DirectorySettings } from '#ui/api/types.ts';
 
 export type CloudDirectory = NonNullable<DirectorySettings['cloud']>;
 export type DirectoryKind = 'ldap' | CloudDirectory['provider'];

@@ -1,12 +1,12 @@
 /** Queries a directory server once, without storing the password, to import a list or to publish certificates. */
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import { TextError } from '../../../api/error-text.ts';
-import { RadioGroupField } from '../../../components/fields.tsx';
-import { FormDialog, ReasonDialog } from '../../../components/form-dialog.tsx';
-import { toast } from '../../../components/toast.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import { TextError } from '#ui/api/error-text.ts';
+import { RadioGroupField } from '#ui/components/fields.tsx';
+import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { toast } from '#ui/components/toast.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 import { BindStep, ServerStep, type StepProps, UsersStep } from './directory-steps.tsx';
 import { ImportDialog } from './import-dialog.tsx';
 import { SampleList } from './import-preview.tsx';

@@ -5,13 +5,13 @@
 import { Checkbox, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '../../../api/client.ts';
-import type { ClientCertificatesPreview, PublishedPreview, SeatsPreview } from '../../../api/types.ts';
-import { ReasonDialog } from '../../../components/form-dialog.tsx';
-import { Notice } from '../../../components/notice.tsx';
-import { QueryResult } from '../../../components/query-result.tsx';
-import { BodyText, RowTitle } from '../../../components/text.tsx';
-import { useForm } from '../../../components/use-form.ts';
+import { api } from '#ui/api/client.ts';
+import type { ClientCertificatesPreview, PublishedPreview, SeatsPreview } from '#ui/api/types.ts';
+import { ReasonDialog } from '#ui/components/form-dialog.tsx';
+import { Notice } from '#ui/components/notice.tsx';
+import { QueryResult } from '#ui/components/query-result.tsx';
+import { BodyText, RowTitle } from '#ui/components/text.tsx';
+import { useForm } from '#ui/components/use-form.ts';
 import { describeHalt } from './directory-row.tsx';
 import { ImportPreviewView, SampleList, SkippedReferrals } from './import-preview.tsx';
 
