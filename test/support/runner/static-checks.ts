@@ -1,4 +1,4 @@
-/** Lint and formatting of all code; types and import rules of the source; dead code. */
+/** Lint and formatting of all code; types and import rules of the source; dead code; generated files. */
 import { execFile } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { inParallel } from './in-parallel.ts';
@@ -6,7 +6,7 @@ import type { Report } from './report.ts';
 
 interface Check {
   readonly name: string;
-  /** A script in node_modules, and its arguments. */
+  /** A script, and its arguments. */
   readonly command: string;
   /** What the output of a successful run must contain. */
   readonly proof?: RegExp;
@@ -14,27 +14,29 @@ interface Check {
   readonly hint?: string;
 }
 
-const TSC = 'typescript-7/bin/tsc --incremental --tsBuildInfoFile';
+const TSC = 'node_modules/typescript-7/bin/tsc --incremental --tsBuildInfoFile';
 const CHECKS: readonly Check[] = [
   {
     name: 'lint',
-    command: '@biomejs/biome/bin/biome ci --colors=off --error-on-warnings .',
+    command: 'node_modules/@biomejs/biome/bin/biome ci --colors=off --error-on-warnings .',
     hint: '`npm run format` fixes formatting and the order of imports.\n',
   },
   { name: 'types', command: `${TSC} .build/server.tsbuildinfo -p .` },
   { name: 'types of the admin UI', command: `${TSC} .build/admin-ui.tsbuildinfo -p admin-ui` },
   {
     name: 'import rules',
-    command: 'dependency-cruiser/bin/dependency-cruiser.mjs node domain consensus projections admin-ui/src',
+    command:
+      'node_modules/dependency-cruiser/bin/dependency-cruiser.mjs node domain consensus projections admin-ui/src',
     proof: /\d{3} modules/, // With a TypeScript version that it does not know, it sees no module and passes.
   },
-  { name: 'dead code', command: 'knip/bin/knip.js --no-config-hints' },
+  { name: 'generated files', command: 'deploy/generate/generate.ts --check' },
+  { name: 'dead code', command: 'node_modules/knip/bin/knip.js --no-config-hints' },
 ];
 
 /** Null if the check passes, otherwise its output. */
 function failureOf({ command, proof = /^/, hint = '' }: Check): Promise<string | null> {
   return new Promise((resolve) => {
-    const args = `node_modules/${command}`.split(' ');
+    const args = command.split(' ');
     execFile(process.execPath, args, { maxBuffer: 64 * 1024 * 1024 }, (error, stdout, stderr) =>
       resolve(error === null && proof.test(stdout) ? null : hint + stdout + stderr),
     );

@@ -1,7 +1,6 @@
 /** Permissions and custom roles: their definitions, and their life cycle in a real log. */
 
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { ALWAYS_APPROVED_ACTIONS, APPROVABLE_ACTIONS } from '#domain/admin/approvals/approval-policy.ts';
 import { ROLES } from '#domain/admin/operators/role.ts';
@@ -10,7 +9,6 @@ import { rolesService } from '#node/admin/features/access/roles/roles-service.ts
 import { ACCESS_RULES, ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { PERMISSIONS, rolesOf } from '#node/admin/server/api/access-rules.ts';
 import { approvedAction } from '#node/admin/server/api/procedure-meta.ts';
-import { MATRIX_FILE, roleMatrix } from '../../../../support/docs/role-matrix.ts';
 import { mayCall, procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
 import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
@@ -54,14 +52,6 @@ describe('permissions', () => {
     assert.deepEqual(
       all.filter((name) => reserved.includes(name)),
       [],
-    );
-  });
-
-  it('are documented exactly as the gateway defines them', () => {
-    assert.equal(
-      readFileSync(MATRIX_FILE, 'utf8'),
-      roleMatrix(),
-      'run: node deploy/run.mjs test/support/docs/role-matrix.ts',
     );
   });
 });

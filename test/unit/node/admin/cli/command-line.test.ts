@@ -5,7 +5,6 @@ import { describe, it } from 'node:test';
 import { resolveCommand } from '#node/admin/cli/command-line.ts';
 import { parseArguments } from '#node/admin/cli/parse.ts';
 import { TOPICS } from '#node/admin/cli/topics.ts';
-import { CLI_REFERENCE_FILE, cliReference } from '../../../../support/docs/cli-reference.ts';
 import { cli, good } from '../../../../support/node/admin/cli/cli-run.ts';
 
 const sealgate = cli();
@@ -79,13 +78,6 @@ describe('help', () => {
       assert.ok((await good(sealgate(topic, '--help'))).includes(`Example:\n  sealgate ${example}`), topic);
       await parse(...(example.match(/"[^"]*"|\S+/g) ?? []));
     }
-  });
-
-  it('matches the reference in the manual', async () => {
-    assert.ok(
-      readFileSync(CLI_REFERENCE_FILE, 'utf8') === (await cliReference()),
-      'run: node deploy/run.mjs test/support/docs/cli-reference.ts',
-    );
   });
 });
 

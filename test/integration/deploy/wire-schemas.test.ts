@@ -1,14 +1,8 @@
-/** The API's response schemas match the current types, and describe their JSON form. */
+/** The API's response schemas describe the JSON form of their types. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import ts from 'typescript';
-import { ANSWERS_FILE, answersText, RENEW_ANSWERS } from '../../support/docs/answer-schemas.ts';
-import { wireSchemas } from '../../support/docs/wire-schemas.ts';
-
-it(`${ANSWERS_FILE} matches the response types of the router`, () => {
-  assert.ok(readFileSync(ANSWERS_FILE, 'utf8') === answersText(), `run: ${RENEW_ANSWERS}`);
-});
+import { wireSchemas } from '../../../deploy/generate/wire-schemas.ts';
 
 const [text, number, nothing] = [{ type: 'string' }, { type: 'number' }, { type: 'null' }];
 const ref = (name: string) => ({ $ref: `#/components/schemas/${name}` });
@@ -69,7 +63,7 @@ describe('the schema of a type', () => {
   const [all] = checker.getExportsOfModule(checker.getSymbolAtLocation(files[1]!)!);
   const resolved = checker.getTypeArguments(checker.getTypeOfSymbol(all!) as ts.TypeReference);
   const schemaOf = (type: string, schemas = wireSchemas(checker, files)) =>
-    schemas.schemaOf(resolved[types.indexOf(type)]!, 'answer');
+    schemas.toSchema(resolved[types.indexOf(type)]!, 'answer');
 
   it('describes its JSON form', () => {
     for (const [type, schema] of Object.entries(CARRIED)) assert.deepEqual(schemaOf(type), schema, type);

@@ -8,12 +8,12 @@
 import ts from 'typescript';
 import { COMPONENTS, type Schema } from '#node/admin/server/rest/openapi-document.ts';
 
-const { TypeFlags: Is } = ts;
-const ABSENT = Is.Undefined | Is.Void;
+const { TypeFlags } = ts;
+const ABSENT = TypeFlags.Undefined | TypeFlags.Void;
 
 export interface WireSchemas {
-  /** The schema of a whole response. `place` identifies it in errors. */
-  schemaOf(type: ts.Type, place: string): Schema;
+  /** The schema of a whole response. `path` identifies it in errors. */
+  toSchema(type: ts.Type, path: string): Schema;
   /** The components that the schemas so far refer to, by name. */
   components(): Record<string, Schema>;
 }
@@ -30,7 +30,7 @@ interface Walk {
 export function wireSchemas(checker: ts.TypeChecker, files: readonly ts.SourceFile[]): WireSchemas {
   const walk: Walk = { checker, names: declaredNames(checker, files), named: new Map(), inside: [] };
   return {
-    schemaOf: (type, place) => valueSchema(walk, type, place),
+    toSchema: (type, path) => valueSchema(walk, type, path),
     components: () =>
       Object.fromEntries([...walk.named.keys()].sort().map((name) => [name, walk.named.get(name)!.schema])),
   };
@@ -40,33 +40,47 @@ export function wireSchemas(checker: ts.TypeChecker, files: readonly ts.SourceFi
 function declaredNames(checker: ts.TypeChecker, files: readonly ts.SourceFile[]): Map<ts.Type, ts.Symbol> {
   const names = new Map<ts.Type, ts.Symbol>();
   for (const file of files.toSorted((a, b) => (a.fileName < b.fileName ? -1 : 1)))
-    for (const said of file.statements) {
-      if (!(ts.isInterfaceDeclaration(said) || ts.isTypeAliasDeclaration(said)) || said.typeParameters)
+    for (const statement of file.statements) {
+      if (
+        !(ts.isInterfaceDeclaration(statement) || ts.isTypeAliasDeclaration(statement)) ||
+        statement.typeParameters
+      )
         continue;
       // Outside the domain, a local shorthand for a union member is not a name of the API.
-      if (!said.modifiers && said.getText().includes(' = Extract<') && !file.fileName.includes('domain/'))
+      if (
+        !statement.modifiers &&
+        statement.getText().includes(' = Extract<') &&
+        !file.fileName.includes('domain/')
+      )
         continue;
-      const symbol = checker.getSymbolAtLocation(said.name)!;
+      const symbol = checker.getSymbolAtLocation(statement.name)!;
       const type = checker.getDeclaredTypeOfSymbol(symbol);
-      if (!(type.flags & (Is.Object | Is.UnionOrIntersection)) || type.flags & Is.Boolean) continue;
+      if (
+        !(type.flags & (TypeFlags.Object | TypeFlags.UnionOrIntersection)) ||
+        type.flags & TypeFlags.Boolean
+      )
+        continue;
       if (checker.isArrayLikeType(type)) continue; // All arrays of the same element type are one type.
       if (!names.has(type) || (type.aliasSymbol ?? type.symbol) === symbol) names.set(type, symbol);
     }
   return names;
 }
 
-const partsOf = (type: ts.Type): readonly ts.Type[] => (type.isUnion() ? type.types : [type]);
-const has = (type: ts.Type, flags: ts.TypeFlags): boolean => partsOf(type).some((part) => part.flags & flags);
+const unionMembers = (type: ts.Type): readonly ts.Type[] => (type.isUnion() ? type.types : [type]);
+const hasFlag = (type: ts.Type, flags: ts.TypeFlags): boolean =>
+  unionMembers(type).some((part) => part.flags & flags);
 
-/** In an array and as a whole response, `undefined` becomes null. A field passes `Is.Null`, and is omitted instead. */
-function valueSchema(walk: Walk, type: ts.Type, place: string, asNull = Is.Null | ABSENT): Schema {
-  if (type.flags & Is.Any) throw new Error(`${place} is any: give it a type`);
-  if (type.flags & Is.Unknown) return {};
+/** In an array and as a whole response, `undefined` becomes null. A field passes `TypeFlags.Null`, and is omitted instead. */
+function valueSchema(walk: Walk, type: ts.Type, path: string, asNull = TypeFlags.Null | ABSENT): Schema {
+  if (type.flags & TypeFlags.Any) throw new Error(`${path} is any: give it a type`);
+  if (type.flags & TypeFlags.Unknown) return {};
   const present = walk.checker.getNonNullableType(type);
-  const isThere = partsOf(type).some((part) => !(part.flags & (Is.Null | Is.Never | ABSENT)));
-  return choice([
-    ...(isThere ? [namedSchema(walk, present, place)] : []),
-    ...(has(type, asNull) ? [{ type: 'null' }] : []),
+  const hasValue = unionMembers(type).some(
+    (part) => !(part.flags & (TypeFlags.Null | TypeFlags.Never | ABSENT)),
+  );
+  return unionSchema([
+    ...(hasValue ? [namedSchema(walk, present, path)] : []),
+    ...(hasFlag(type, asNull) ? [{ type: 'null' }] : []),
   ]);
 }
 
@@ -106,96 +120,105 @@ const PUBLISHED_NAMES: Readonly<Record<string, string>> = {
   UserCondition: 'PersonAsked',
 };
 
-function namedSchema(walk: Walk, type: ts.Type, place: string): Schema {
+function namedSchema(walk: Walk, type: ts.Type, path: string): Schema {
   const symbol = walk.names.get(type);
   if (symbol === undefined) {
-    if (walk.inside.includes(type)) throw new Error(`${place} contains itself: give its type a name`);
-    return formSchema({ ...walk, inside: [...walk.inside, type] }, type, place);
+    if (walk.inside.includes(type)) throw new Error(`${path} contains itself: give its type a name`);
+    return inlineSchema({ ...walk, inside: [...walk.inside, type] }, type, path);
   }
   const name = PUBLISHED_NAMES[symbol.name] ?? symbol.name;
   const known = walk.named.get(name);
   if (known === undefined) {
     const entry = { symbol, schema: {} };
     walk.named.set(name, entry);
-    entry.schema = described(walk, symbol, formSchema({ ...walk, inside: [] }, type, place));
+    entry.schema = withDescription(walk, symbol, inlineSchema({ ...walk, inside: [] }, type, path));
   } else if (known.symbol !== symbol) {
-    const files = [known.symbol, symbol].map((one) => one.declarations?.[0]?.getSourceFile().fileName);
-    throw new Error(`Answers have two types called ${symbol.name}: rename one (${files.join(', ')})`);
+    const files = [known.symbol, symbol].map(
+      (candidate) => candidate.declarations?.[0]?.getSourceFile().fileName,
+    );
+    throw new Error(`Responses have two types called ${symbol.name}: rename one (${files.join(', ')})`);
   }
   return { $ref: `${COMPONENTS}${name}` };
 }
 
-function formSchema(walk: Walk, type: ts.Type, place: string): Schema {
+function inlineSchema(walk: Walk, type: ts.Type, path: string): Schema {
   const { checker } = walk;
-  if (type.flags & Is.Boolean) return { type: 'boolean' };
+  if (type.flags & TypeFlags.Boolean) return { type: 'boolean' };
   if (type.isUnion()) {
     const parts = type.types.filter((part) => !(part.flags & ABSENT));
-    return choice(parts.map((part) => valueSchema(walk, part, place)));
+    return unionSchema(parts.map((part) => valueSchema(walk, part, path)));
   }
   if (type.isStringLiteral() || type.isNumberLiteral())
     return { type: typeof type.value, enum: [type.value] };
-  if (type.flags & Is.BooleanLiteral)
+  if (type.flags & TypeFlags.BooleanLiteral)
     return { type: 'boolean', enum: [checker.typeToString(type) === 'true'] };
-  if (type.flags & Is.StringLike) return { type: 'string' };
-  if (type.flags & Is.NumberLike) return { type: 'number' };
-  const branded = type.isIntersection() && type.types.find((part) => !(part.flags & Is.Object));
-  if (branded) return formSchema(walk, branded, place);
+  if (type.flags & TypeFlags.StringLike) return { type: 'string' };
+  if (type.flags & TypeFlags.NumberLike) return { type: 'number' };
+  const branded = type.isIntersection() && type.types.find((part) => !(part.flags & TypeFlags.Object));
+  if (branded) return inlineSchema(walk, branded, path);
   if (checker.isArrayType(type) || checker.isTupleType(type))
-    return listSchema(walk, type as ts.TypeReference, `${place}[]`);
-  const isCode = (one: ts.Type): boolean => one.getCallSignatures().length > 0;
-  const hasMethods = type.getProperties().some((field) => isCode(checker.getTypeOfSymbol(field)));
-  if (!(type.flags & (Is.Object | Is.Intersection | Is.NonPrimitive)) || isCode(type) || hasMethods)
-    throw new Error(`${place} is ${checker.typeToString(type)}, which JSON does not carry`);
-  return objectSchema(walk, type, place);
+    return listSchema(walk, type as ts.TypeReference, `${path}[]`);
+  const isCallable = (candidate: ts.Type): boolean => candidate.getCallSignatures().length > 0;
+  const hasMethods = type.getProperties().some((field) => isCallable(checker.getTypeOfSymbol(field)));
+  if (
+    !(type.flags & (TypeFlags.Object | TypeFlags.Intersection | TypeFlags.NonPrimitive)) ||
+    isCallable(type) ||
+    hasMethods
+  )
+    throw new Error(`${path} is ${checker.typeToString(type)}, which JSON does not carry`);
+  return objectSchema(walk, type, path);
 }
 
-function listSchema(walk: Walk, type: ts.TypeReference, place: string): Schema {
-  const items = walk.checker.getTypeArguments(type).map((item) => valueSchema(walk, item, place));
+function listSchema(walk: Walk, type: ts.TypeReference, path: string): Schema {
+  const items = walk.checker.getTypeArguments(type).map((item) => valueSchema(walk, item, path));
   if (!walk.checker.isTupleType(type)) return { type: 'array', items: items[0] };
   const { minLength, fixedLength } = (type as ts.TupleTypeReference).target;
   return {
     type: 'array',
     ...(fixedLength > 0 && { prefixItems: items.slice(0, fixedLength) }),
     ...(minLength > 0 && { minItems: minLength }),
-    ...(items.length > fixedLength ? { items: choice(items.slice(fixedLength)) } : { maxItems: fixedLength }),
+    ...(items.length > fixedLength
+      ? { items: unionSchema(items.slice(fixedLength)) }
+      : { maxItems: fixedLength }),
   };
 }
 
-function objectSchema(walk: Walk, type: ts.Type, place: string): Schema {
+function objectSchema(walk: Walk, type: ts.Type, path: string): Schema {
   const { checker } = walk;
   const fields = type
     .getProperties()
     .map((symbol) => ({ symbol, name: symbol.name, value: checker.getTypeOfSymbol(symbol) }))
     .filter(({ symbol }) => !String(symbol.escapedName).startsWith('__@')) // Keyed by a symbol.
-    .filter(({ value }) => partsOf(value).some((part) => !(part.flags & (ABSENT | Is.Never))))
+    .filter(({ value }) => unionMembers(value).some((part) => !(part.flags & (ABSENT | TypeFlags.Never))))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
   const properties = fields.map(({ symbol, name, value }) => [
     name,
-    described(walk, symbol, valueSchema(walk, value, `${place}.${name}`, Is.Null)),
+    withDescription(walk, symbol, valueSchema(walk, value, `${path}.${name}`, TypeFlags.Null)),
   ]);
   const required = fields
     .filter(
-      ({ symbol, value }) => !(symbol.flags & ts.SymbolFlags.Optional) && !has(value, ABSENT | Is.Unknown),
+      ({ symbol, value }) =>
+        !(symbol.flags & ts.SymbolFlags.Optional) && !hasFlag(value, ABSENT | TypeFlags.Unknown),
     )
     .map(({ name }) => name);
   const others = checker
     .getIndexInfosOfType(type)
-    .map((index) => valueSchema(walk, index.type, `${place}.*`, Is.Null));
+    .map((index) => valueSchema(walk, index.type, `${path}.*`, TypeFlags.Null));
   return {
     type: 'object',
     ...(properties.length > 0 && { properties: Object.fromEntries(properties) }),
     ...(required.length > 0 && { required }),
-    ...(others.length > 0 && { additionalProperties: choice(others) }),
+    ...(others.length > 0 && { additionalProperties: unionSchema(others) }),
   };
 }
 
-function described({ checker }: Walk, symbol: ts.Symbol, schema: Schema): Schema {
+function withDescription({ checker }: Walk, symbol: ts.Symbol, schema: Schema): Schema {
   const description = ts.displayPartsToString(symbol.getDocumentationComment(checker)).replace(/\s+/g, ' ');
   return description === '' ? schema : { description, ...schema };
 }
 
 /** The shortest schema for a union: literals of one type become an `enum`, and plain types one `type`. */
-function choice(schemas: readonly Schema[]): Schema {
+function unionSchema(schemas: readonly Schema[]): Schema {
   if (schemas.length === 1) return schemas[0]!;
   const flat = schemas.flatMap((schema) => (schema.anyOf as Schema[] | undefined) ?? [schema]);
   const literals = Map.groupBy(

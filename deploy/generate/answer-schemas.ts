@@ -1,51 +1,47 @@
 /**
- * JSON Schemas for the responses of all procedures that tokens may call, derived from the router's types. Run by
- * itself, it writes their file.
+ * JSON Schemas for the responses of all procedures that tokens may call, derived from the router's types.
  *
  * The compiler only resolves these types and checks nothing, so this takes seconds.
  */
-import { writeFileSync } from 'node:fs';
 import ts from 'typescript';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import type { AnswerSchemas } from '#node/admin/server/rest/openapi-document.ts';
 import { isOpenToTokens } from '#node/admin/server/rest/token-scope.ts';
 import { wireSchemas } from './wire-schemas.ts';
 
-export const ANSWERS_FILE = 'node/admin/server/answer-schemas.json';
-export const RENEW_ANSWERS = 'node deploy/run.mjs test/support/docs/answer-schemas.ts';
 const ROUTER_FILE = 'node/admin/server/admin-router.ts';
 const LINE_CHARS_MAX = 200; // Most fields fit on a line with their description, so a changed field is a changed line.
 
-function answerSchemas(): AnswerSchemas {
+function buildSchemas(): AnswerSchemas {
   const { config } = ts.readConfigFile('tsconfig.json', ts.sys.readFile);
   const { options } = ts.convertCompilerOptionsFromJson(config.compilerOptions, process.cwd());
   const program = ts.createProgram([ROUTER_FILE], options);
   const checker = program.getTypeChecker();
   const own = program.getSourceFiles().filter((file) => !file.isDeclarationFile);
-  const { schemaOf, components } = wireSchemas(checker, own);
+  const { toSchema, components } = wireSchemas(checker, own);
   const exported = checker.getSymbolAtLocation(program.getSourceFile(ROUTER_FILE)!)!;
   const router = checker.getTypeOfSymbol(checker.tryGetMemberInModuleExports('adminRouter', exported)!);
-  const answerOf = (name: string): ts.Type =>
+  const responseType = (name: string): ts.Type =>
     `${name}._def.$types.output`
       .split('.')
       .reduce((type, step) => checker.getTypeOfSymbol(type.getProperty(step)!), router);
   const names = ADMIN_PROCEDURES.filter(isOpenToTokens).map(({ name }) => name);
-  const answers = Object.fromEntries(names.sort().map((name) => [name, schemaOf(answerOf(name), name)]));
+  const answers = Object.fromEntries(names.sort().map((name) => [name, toSchema(responseType(name), name)]));
   return { answers, components: components() };
 }
 
 /** JSON with short values on one line. */
-function laidOut(value: unknown, indent = ''): string {
+function formatJson(value: unknown, indent = ''): string {
   const line = JSON.stringify(value);
   if (typeof value !== 'object' || value === null || line.length <= LINE_CHARS_MAX) return line;
   const isList = Array.isArray(value);
   const rows = Object.entries(value).map(
     ([name, inner]) =>
-      `${indent}  ${isList ? '' : `${JSON.stringify(name)}: `}${laidOut(inner, `${indent}  `)}`,
+      `${indent}  ${isList ? '' : `${JSON.stringify(name)}: `}${formatJson(inner, `${indent}  `)}`,
   );
   return `${isList ? '[' : '{'}\n${rows.join(',\n')}\n${indent}${isList ? ']' : '}'}`;
 }
 
-export const answersText = (): string => `${laidOut({ madeBy: RENEW_ANSWERS, ...answerSchemas() })}\n`;
-
-if (import.meta.main) writeFileSync(ANSWERS_FILE, answersText());
+export function generateResponseSchemas(): string {
+  return `${formatJson({ madeBy: 'npm run generate', ...buildSchemas() })}\n`;
+}
