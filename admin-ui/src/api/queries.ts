@@ -1,44 +1,24 @@
-/** Queries that several pages share. */
-import { queryOptions, useQuery } from '@tanstack/react-query';
-import { api } from './client.ts';
+/** Queries that several pages use or invalidate. Each list names the queries that show one subject. */
+import { useQuery } from '@tanstack/react-query';
+import { trpc } from './query-client.ts';
 
-export const overviewQuery = queryOptions({
-  queryKey: ['overview'],
-  queryFn: () => api.status.overview.query(),
-});
-
-export const domainsQuery = queryOptions({
-  queryKey: ['domains'],
-  queryFn: () => api.people.domains.query(),
-});
-
-export const organisationsQuery = queryOptions({
-  queryKey: ['organisations'],
-  queryFn: () => api.organisations.list.query(),
-});
-
-export const approvalsQuery = queryOptions({
-  queryKey: ['approvals', 'list'],
-  queryFn: () => api.approvals.list.query(),
-});
-
-export const approvalPolicyQuery = queryOptions({
-  queryKey: ['approvals', 'policy'],
-  queryFn: () => api.approvals.policy.query(),
-});
-
-export const directoryNamesQuery = queryOptions({
-  queryKey: ['directory', 'names'],
-  queryFn: () => api.directory.names.query(),
-});
-
-export const directoryListsQuery = queryOptions({
-  queryKey: ['directory', 'lists'],
-  queryFn: () => api.directory.lists.query(),
-});
+export const AUDIT_QUERIES = [trpc.audit.events, trpc.audit.history];
+export const CERTIFICATE_QUERIES = [
+  trpc.certificates,
+  trpc.publicRoots,
+  trpc.authorities.private,
+  trpc.authorities.undecided,
+];
+export const CLOUD_QUERIES = [trpc.cloud, trpc.cloudGuide.get];
+export const CLUSTER_QUERIES = [trpc.cluster, trpc.serviceAddress, trpc.drill.status, trpc.upgrade.status];
+export const OPERATOR_QUERIES = [trpc.operators, trpc.roles];
+export const POLICY_QUERIES = [trpc.policy.state, trpc.policy.before];
+export const SETTINGS_QUERIES = [trpc.settings, trpc.queue.explainRoute];
+export const USER_QUERIES = [trpc.people, trpc.directory.seats];
+export const WEBMAIL_QUERIES = [trpc.webmail, trpc.contact];
 
 /** The port on which this gateway accepts internal mail, for use in help texts. An ellipsis until it is known. */
 export function useInsidePort(): string {
-  const { data } = useQuery(overviewQuery);
+  const { data } = useQuery(trpc.status.overview.queryOptions());
   return String(data?.status.listeners.find(({ zone }) => zone === 'inside')?.port ?? '…');
 }

@@ -6,7 +6,7 @@ import { lazy, Suspense, useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { type ConfirmableRefusal, setConfirmationPrompt } from '#ui/api/client.ts';
 import { VIEWED_AT } from '#ui/api/past.ts';
-import { invalidate, SESSION_KEY } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { CALLBACK_QUERY } from '#ui/auth/provider-redirect.ts';
 import { SignInPage } from '#ui/auth/sign-in-page.tsx';
 import { SessionContext, useSessionQuery } from '#ui/auth/use-session.ts';
@@ -116,7 +116,7 @@ function NewPasswordPage() {
       <Stack w="100%" maw={420}>
         <PageHeader title={t('newPassword.title')} lead={t('newPassword.lead')} />
         <Suspense>
-          <PasswordForm onChanged={() => void invalidate(SESSION_KEY)} />
+          <PasswordForm onChanged={() => void invalidate(trpc.session.current)} />
         </Suspense>
       </Stack>
     </Center>

@@ -3,9 +3,8 @@ import { useQuery } from '@tanstack/react-query';
 import { Link, Navigate } from '@tanstack/react-router';
 import { type ReactNode, useId } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
 import { VIEWED_AT } from '#ui/api/past.ts';
-import { COUNTERS_KEY } from '#ui/api/query-client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { TextLink } from '#ui/components/links.tsx';
 import { Notice } from '#ui/components/notice.tsx';
@@ -16,13 +15,13 @@ const REFRESH_MS = 30_000;
 const COUNT_SHOWN_MAX = 999;
 
 const useCounters = (isNeeded: boolean) =>
-  useQuery({
-    queryKey: COUNTERS_KEY,
-    queryFn: () => api.status.counters.query(),
-    enabled: useCan()('status.counters') && isNeeded,
-    staleTime: REFRESH_MS,
-    refetchInterval: REFRESH_MS,
-  });
+  useQuery(
+    trpc.status.counters.queryOptions(undefined, {
+      enabled: useCan()('status.counters') && isNeeded,
+      staleTime: REFRESH_MS,
+      refetchInterval: REFRESH_MS,
+    }),
+  );
 
 /** On every other page, tells the operator that an approved request is waiting to be used. */
 export function ApprovedRequestNotice() {

@@ -13,6 +13,7 @@ import { ErrorNotice } from '#ui/components/notice.tsx';
 import { ReplayProgress } from '#ui/components/point-in-time.tsx';
 import { Shell } from './shell.tsx';
 import './past.css';
+import { trpc } from '#ui/api/query-client.ts';
 import { Caption, RowTitle } from '#ui/components/text.tsx';
 
 const RETRY_MS = 100; // The server already waits a second before it reports that it is still reading.
@@ -22,7 +23,7 @@ export default function PastPages({ at }: { at: string }) {
   const session = useSession();
   const page = useLocation({ select: ({ href }) => href });
   const { data, error } = useQuery({
-    queryKey: ['moment', at],
+    queryKey: trpc.audit.moment.queryKey({ at }),
     async queryFn() {
       const moment = await api.audit.moment.query({ at });
       if (moment.state === 'ready') stopClockAt(moment.atMs);

@@ -4,6 +4,7 @@ import { useQueries } from '@tanstack/react-query';
 import type { LinkProps } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { type QueryScope, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { addressLink, domainLink } from '#ui/components/address-link.tsx';
 import { formatDateTime } from '#ui/components/format.tsx';
@@ -35,6 +36,7 @@ export interface ResultGroup {
 interface Lookup {
   readonly name: string;
   readonly needs: string;
+  readonly source: QueryScope;
   applies?(search: string): boolean;
   find(search: string): Promise<SearchResult[]>;
 }
@@ -48,6 +50,7 @@ const LOOKUPS: readonly Lookup[] = [
   {
     name: 'rules',
     needs: 'policy.state',
+    source: trpc.policy.state,
     async find(search) {
       const { rules = [], commands = {} } = (await api.policy.state.query()).published?.book ?? {};
       const all = rules.map(({ name, when }) => {
@@ -64,14 +67,20 @@ const LOOKUPS: readonly Lookup[] = [
   {
     name: 'users',
     needs: 'people.search',
+    source: trpc.people.search,
     async find(search) {
       const { rows } = await api.people.search.query({ search, pageRows: GROUP_ROWS });
-      return rows.map(({ address, name }) => ({ label: address, detail: name, link: addressLink(address) }));
+      return rows.map(({ address, name }) => ({
+        label: address,
+        detail: name ?? undefined,
+        link: addressLink(address),
+      }));
     },
   },
   {
     name: 'externalUsers',
     needs: 'externalUsers.list',
+    source: trpc.externalUsers.list,
     async find(search) {
       const { rows } = await api.externalUsers.list.query({ search, pageRows: GROUP_ROWS });
       return rows.map(({ address }) => ({ label: address, link: addressLink(address) }));
@@ -80,6 +89,7 @@ const LOOKUPS: readonly Lookup[] = [
   {
     name: 'domains',
     needs: 'people.domains',
+    source: trpc.people.domains,
     async find(search) {
       const domains = await api.people.domains.query();
       const all = domains.map(({ domain }) => ({
@@ -93,6 +103,7 @@ const LOOKUPS: readonly Lookup[] = [
   {
     name: 'messages',
     needs: 'mails.list',
+    source: trpc.mails.list,
     // Any other text would start a search of all gateways at each key. The link to message tracking covers it.
     applies: (search) => ID.test(search),
     async find(search) {
@@ -173,8 +184,8 @@ export function useSearchResults(search: string): {
     ({ needs, applies }) => search.length >= LOOKUP_CHARS_MIN && can(needs) && (applies?.(search) ?? true),
   );
   const queries = useQueries({
-    queries: lookups.map(({ name, find }) => ({
-      queryKey: ['search', name, search],
+    queries: lookups.map(({ source, find }) => ({
+      queryKey: [...source.pathKey(), 'search', search] as const,
       queryFn: () => find(search),
       enabled: debounced === search,
     })),

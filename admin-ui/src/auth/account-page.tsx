@@ -4,7 +4,7 @@ import { Stack, Text, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { PageHeader, Surface } from '#ui/components/layout.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
@@ -13,22 +13,19 @@ import { useAction } from '#ui/components/use-action.ts';
 import { PasswordForm } from './password-form.tsx';
 import { endSessions, SessionList, type SessionRow } from './session-list.tsx';
 import { TwoFactorSettings } from './two-factor-settings.tsx';
-import { ACCOUNT_KEY, useSession } from './use-session.ts';
+import { ACCOUNT_QUERIES, useSession } from './use-session.ts';
 
 export function AccountPage() {
   const { t } = useTranslation();
   const { method, needsLocalFactor } = useSession();
-  const sessions = useQuery({
-    queryKey: [...ACCOUNT_KEY, 'sessions'],
-    queryFn: () => api.session.list.query(),
-  });
+  const sessions = useQuery(trpc.session.list.queryOptions());
   const done = (text: string): void => {
     toast(t(text));
-    void invalidate(ACCOUNT_KEY);
+    void invalidate(...ACCOUNT_QUERIES);
   };
   const end = useAction(
     (rows: readonly SessionRow[]) => endSessions(rows, (id) => api.session.end.mutate({ id }), t),
-    { invalidates: [ACCOUNT_KEY] },
+    { invalidates: ACCOUNT_QUERIES },
   );
   const isLocalAccount = method !== 'provider' && method !== 'break-glass';
   return (

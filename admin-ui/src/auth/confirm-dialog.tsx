@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { Dialog } from '#ui/components/dialog.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { BodyText } from '#ui/components/text.tsx';
@@ -60,13 +61,13 @@ function ConfirmAtProvider({
   const { needsLocalFactor } = useSession();
   const [isRedirected, setRedirected] = useState(false);
   const redirect = useQuery({
-    queryKey: ['trip'],
+    queryKey: trpc.session.beginAtProvider.mutationKey(),
     queryFn: () => beginProviderRedirect(true),
     staleTime: 'static',
     gcTime: 0,
   });
   const { data: isRecent } = useQuery({
-    queryKey: ['is-recent'],
+    queryKey: [...trpc.session.current.pathKey(), 'isRecent'],
     queryFn: async () => (await api.session.current.query())?.isRecent ?? false,
     enabled: isRedirected,
     gcTime: 0,

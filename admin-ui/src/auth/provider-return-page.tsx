@@ -2,6 +2,7 @@
 import { Anchor, Center, Loader, Stack, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
+import { trpc } from '#ui/api/query-client.ts';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { finishProviderRedirect } from './provider-redirect.ts';
@@ -10,7 +11,7 @@ export default function ProviderReturnPage({ query }: { query: string }) {
   const { t } = useTranslation();
   // The provider's response can be used only once.
   const redirect = useQuery({
-    queryKey: ['trip'],
+    queryKey: trpc.session.finishAtProvider.mutationKey(),
     queryFn: () => finishProviderRedirect(query),
     staleTime: 'static',
     retry: false,

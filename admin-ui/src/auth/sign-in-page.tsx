@@ -3,8 +3,7 @@ import { Center, Group, Stack, Text, Title } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
-import { invalidate, SESSION_KEY } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
 import { LogoMark } from '#ui/components/logo.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
@@ -16,11 +15,7 @@ import { beginProviderRedirect } from './provider-redirect.ts';
 
 export function SignInPage() {
   const { t } = useTranslation();
-  const methods = useQuery({
-    queryKey: ['ways'],
-    queryFn: () => api.session.ways.query(),
-    staleTime: 0,
-  }).data;
+  const methods = useQuery(trpc.session.ways.queryOptions(undefined, { staleTime: 0 })).data;
   const redirect = useAction(async () => location.assign(await beginProviderRedirect(false)));
   useEffect(() => {
     document.title = `${t('signIn.action')} · Sealgate`;
@@ -45,7 +40,7 @@ export function SignInPage() {
           <CredentialsForm
             signsIn
             offersPasskey={methods?.passkeys ?? false}
-            onAuthenticated={() => invalidate(SESSION_KEY)}
+            onAuthenticated={() => invalidate(trpc.session.current)}
           />
         </div>
         <Hint ta="center">{t('signIn.first')}</Hint>

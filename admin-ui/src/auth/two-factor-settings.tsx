@@ -4,7 +4,7 @@ import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { invalidate, SESSION_KEY } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { actionProps, CopyTextButton, SecondaryButton, SubtleButton } from '#ui/components/buttons.tsx';
 import { Dialog } from '#ui/components/dialog.tsx';
 import { formatDate } from '#ui/components/format.tsx';
@@ -18,7 +18,7 @@ import { toastError } from '#ui/components/toast.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
 import { createPasskey, supportsPasskeys } from './passkeys.ts';
-import { ACCOUNT_KEY, useFactors, useSession, useSignOut } from './use-session.ts';
+import { ACCOUNT_QUERIES, useFactors, useSession, useSignOut } from './use-session.ts';
 
 type Factors = NonNullable<ReturnType<typeof useFactors>['data']>;
 
@@ -45,7 +45,7 @@ function FactorList({ factors, onSetUp }: { factors: Factors; onSetUp(): void })
     app.reset();
     setAddsPasskey(false);
   };
-  const refresh = () => invalidate(ACCOUNT_KEY, SESSION_KEY);
+  const refresh = () => invalidate(...ACCOUNT_QUERIES, trpc.session.current);
   const onAdded = async ({ recoveryCodes }: AddFactorResult): Promise<void> => {
     await refresh();
     onClose();

@@ -3,14 +3,14 @@
 import { useQuery } from '@tanstack/react-query';
 import { createContext, useContext } from 'react';
 import { api } from '#ui/api/client.ts';
-import { forgetSession, SESSION_KEY } from '#ui/api/query-client.ts';
+import { forgetSession, trpc } from '#ui/api/query-client.ts';
 import type { SessionState } from '#ui/api/types.ts';
 import { setTimeZone } from '#ui/components/time-zone.ts';
 import { forgetUnsavedEdits } from './unsaved-edits.ts';
 
 export function useSessionQuery() {
   return useQuery({
-    queryKey: SESSION_KEY,
+    queryKey: trpc.session.current.queryKey(),
     async queryFn(): Promise<SessionState | null> {
       const session = await api.session.current.query();
       if (session) setTimeZone(session.timeZone);
@@ -43,11 +43,7 @@ export function useSignOut(): () => Promise<void> {
 }
 
 /** Covers both factors and sessions, because changing a factor ends some sessions. */
-export const ACCOUNT_KEY = ['account'];
+export const ACCOUNT_QUERIES = [trpc.session.factors, trpc.session.list];
 
 export const useFactors = (refetchInterval: number | false = false) =>
-  useQuery({
-    queryKey: [...ACCOUNT_KEY, 'factors'],
-    queryFn: () => api.session.factors.query(),
-    refetchInterval,
-  });
+  useQuery(trpc.session.factors.queryOptions(undefined, { refetchInterval }));

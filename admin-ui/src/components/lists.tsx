@@ -2,9 +2,10 @@
 import { Box, Group, Pagination } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { IconSearchOff } from '@tabler/icons-react';
-import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { keepPreviousData, type QueryFunction, useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { queryClient, type trpc } from '#ui/api/query-client.ts';
 import { SecondaryButton } from './buttons.tsx';
 import { ExportButton } from './export-button.tsx';
 import { type FieldProps, SearchField, SelectField } from './fields.tsx';
@@ -172,17 +173,25 @@ export function NoResults() {
   );
 }
 
+type ProcedureKey = ReturnType<typeof trpc.pathKey>;
+
+interface PageRequest {
+  readonly search: string;
+  readonly page: number;
+  readonly pageRows: number;
+  readonly order?: string;
+}
+
 interface PagedTableProps<Row> extends Omit<TableProps<Row>, 'rows'>, FrameProps {
   readonly placeholder: string;
   /** The table is one section of a page, so a short one has no toolbar or footer. */
   readonly compact?: boolean;
   readonly initialSearch?: string | undefined;
-  /** The query key prefix, including the values of any filters in `toolbar`. The search, order and page are appended. */
-  readonly queryKey: readonly unknown[];
-  fetchPage(request: { search: string; page: number; pageRows: number; order?: string }): Promise<{
-    readonly rows: readonly Row[];
-    readonly total: number;
-  }>;
+  /** The query options for one page, including the values of any filters in `toolbar`. */
+  pageQuery(request: PageRequest): {
+    readonly queryKey: ProcedureKey;
+    readonly queryFn?: QueryFunction<{ readonly rows: readonly Row[]; readonly total: number }, ProcedureKey>;
+  };
   /** The page is refetched while this is true of one of its rows. */
   isUnsettled?(row: Row): boolean;
   onSearch?(search: string): void;
@@ -194,14 +203,14 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
   const [search] = useDebouncedValue(searchInput, DEBOUNCE_MS);
   const [order, setOrder] = useRestoredState(`${props.name} order`, '');
   const criteria = { search, ...(order !== '' && { order }) };
-  const criteriaKey = JSON.stringify([props.queryKey, criteria]);
+  const pageQuery = (page: number, pageRows = PAGE_ROWS) => props.pageQuery({ ...criteria, page, pageRows });
+  const criteriaKey = JSON.stringify(pageQuery(0).queryKey);
   const [hasUnsettled, setHasUnsettled] = useState(false);
   const [paging, setPaging] = useRestoredState(`${props.name} paging`, { criteriaKey, page: 0 });
   const page = paging.criteriaKey === criteriaKey ? paging.page : 0;
   const setPage = (next: number): void => setPaging({ criteriaKey, page: next });
   const query = useQuery({
-    queryKey: [...props.queryKey, search, order, page],
-    queryFn: () => props.fetchPage({ ...criteria, page, pageRows: PAGE_ROWS }),
+    ...pageQuery(page),
     placeholderData: keepPreviousData,
     ...(hasUnsettled && { refetchInterval: UNSETTLED_POLL_MS }),
   });
@@ -239,7 +248,11 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
                 <ExportButton
                   name={props.name}
                   columns={props.columns}
-                  rows={() => fetchAllPages((part) => props.fetchPage({ ...criteria, ...part }))}
+                  rows={() =>
+                    fetchAllPages((part) =>
+                      queryClient.query({ ...pageQuery(part.page, part.pageRows), staleTime: 0, gcTime: 0 }),
+                    )
+                  }
                 />
               </div>
             )}

@@ -3,7 +3,7 @@
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { organisationsQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { type FieldProps, SelectField } from './fields.tsx';
 
 /** The value is empty if no organisation is selected. */
@@ -17,7 +17,7 @@ interface OrganisationSelectProps extends FieldProps<string> {
 
 export function OrganisationSelect({ none, always, ...field }: OrganisationSelectProps) {
   const { t } = useTranslation();
-  const { data = [] } = useQuery(organisationsQuery);
+  const { data = [] } = useQuery(trpc.organisations.list.queryOptions());
   if (data.length < 2 && !always) return null;
   return (
     <SelectField

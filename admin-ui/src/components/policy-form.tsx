@@ -4,9 +4,9 @@
  */
 
 import { Button, Group, SimpleGrid, Stack } from '@mantine/core';
-import type { QueryKey } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
+import type { QueryScope } from '#ui/api/query-client.ts';
 import { SecondaryButton } from './buttons.tsx';
 import { ReasonButton } from './form-dialog.tsx';
 import { Surface } from './layout.tsx';
@@ -21,8 +21,8 @@ interface PolicyFormProps<Policy extends object> {
   readonly explanation: string;
   /** The toast to show after saving. */
   readonly saved: string;
-  /** The query to refetch after saving. */
-  readonly queryKey: QueryKey;
+  /** The queries to refetch after saving. */
+  readonly invalidates: readonly QueryScope[];
   onSave(policy: Policy, reason: string): Promise<unknown>;
   children(form: Form<Policy>): ReactNode;
 }
@@ -45,7 +45,7 @@ export function PolicyForm<Policy extends object>(props: PolicyFormProps<Policy>
               explanation={props.explanation}
               onConfirm={(reason) => props.onSave(form.values, reason)}
               success={props.saved}
-              invalidates={[props.queryKey]}
+              invalidates={props.invalidates}
             />
             <SecondaryButton disabled={!changed} onClick={form.reset}>
               {t('cancel')}

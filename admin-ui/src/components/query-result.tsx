@@ -8,7 +8,7 @@ import { Surface } from './layout.tsx';
 import { ErrorNotice } from './notice.tsx';
 
 interface QueryResultProps<T> {
-  readonly query: UseQueryResult<T>;
+  readonly query: UseQueryResult<T, unknown>;
   readonly children: (data: T) => ReactNode;
 }
 

@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import type { QueryScope } from '#ui/api/query-client.ts';
 import type { MailLanguage } from '#ui/api/types.ts';
 import { type FieldProps, SelectField } from './fields.tsx';
 import { Surface } from './layout.tsx';
@@ -15,7 +16,8 @@ export const MAIL_LANGUAGES: readonly MailLanguage[] = ['en', 'de', 'nl', 'fr'];
 
 interface TemplateEditorProps<Template> {
   readonly title: string;
-  readonly queryKey: readonly string[];
+  /** The procedure whose invalidation calls `load` again. */
+  readonly source: QueryScope;
   load(): Promise<readonly { readonly domain: string; readonly template: Template }[]>;
   /**
    * `own` is null if the domain has no template of its own. `language` is null if its users' language is unknown.
@@ -29,11 +31,11 @@ interface TemplateEditorProps<Template> {
   ): ReactNode;
 }
 
-export function TemplateEditor<Template>({ title, queryKey, load, form }: TemplateEditorProps<Template>) {
+export function TemplateEditor<Template>({ title, source, load, form }: TemplateEditorProps<Template>) {
   const { t } = useTranslation();
   const [domain, setDomain] = useState(ALL_DOMAINS);
   const query = useQuery({
-    queryKey,
+    queryKey: [...source.pathKey(), 'with domains'],
     queryFn: async () => {
       const [templates, domains] = await Promise.all([
         load(),

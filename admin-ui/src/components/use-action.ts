@@ -1,16 +1,16 @@
 /** Runs a change on the gateway, then confirms it with a toast and refetches the queries it affects. */
-import { type QueryKey, useMutation } from '@tanstack/react-query';
+import { useMutation } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { isApiError } from '#ui/api/client.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { invalidate, type QueryScope } from '#ui/api/query-client.ts';
 import { toast } from './toast.tsx';
 
 export interface ActionEffects {
   /** Toast to show on success. */
   readonly success?: string;
   /** Queries to refetch on success. The action stays pending until they have loaded. */
-  readonly invalidates?: readonly QueryKey[];
+  readonly invalidates?: readonly QueryScope[];
 }
 
 interface Callbacks<Result> {

@@ -95,7 +95,8 @@ describe('procedures, the admin UI and commands', () => {
 
   it('each procedure is called by the admin UI', () => {
     const page = textOf('admin-ui/src/**/*.{ts,tsx}').replace(/\s+\./g, '.');
-    const called = found(page, /(?<!typeof )\bapi\.(\w+\.\w+)/g);
+    // Invalidating a query, or building a key from it, does not call it.
+    const called = found(page, /(?<!typeof )\b(?:api|trpc(?=\.\w+\.\w+\.queryOptions))\.(\w+\.\w+)/g);
     assertOnly(
       procedures.filter((name) => !called.has(name)),
       WITHOUT_PAGE,

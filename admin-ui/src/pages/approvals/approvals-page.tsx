@@ -8,8 +8,7 @@ import { Fragment, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '#ui/api/client.ts';
 import { errorText } from '#ui/api/error-text.ts';
-import { approvalPolicyQuery, approvalsQuery } from '#ui/api/queries.ts';
-import { ALL_QUERIES } from '#ui/api/query-client.ts';
+import { ALL_QUERIES, trpc } from '#ui/api/query-client.ts';
 import type { ApprovalPolicy, ApprovalRow } from '#ui/api/types.ts';
 import { useCan, useSession } from '#ui/auth/use-session.ts';
 import { runForEach } from '#ui/components/bulk-action.ts';
@@ -48,7 +47,7 @@ export function ApprovalsPage() {
   const { t } = useTranslation();
   const { organisation } = useSession();
   const [deciding, setDeciding] = useState<ApprovalDecision | null>(null);
-  const query = useQuery({ ...approvalsQuery, refetchInterval: REFRESH_MS });
+  const query = useQuery(trpc.approvals.list.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   const [openId, setOpenId] = useState<string>();
   const open = query.data?.find(({ id }) => id === openId);
   const can = useCan();
@@ -56,7 +55,7 @@ export function ApprovalsPage() {
     (rows: readonly ApprovalRow[]) =>
       runForEach(oldestFirst(rows), shortId, ({ id }) => api.approvals.carryOut.mutate({ id })),
     {
-      invalidates: [ALL_QUERIES],
+      invalidates: ALL_QUERIES,
       onSuccess(results) {
         const notes = results.map(({ note }) => note).filter(Boolean);
         toast(
@@ -185,7 +184,7 @@ function DecideDialog({ deciding, onClose }: { deciding: ApprovalDecision | null
       dangerous={decision === 'approve'}
       onClose={onClose}
       onConfirm={decide}
-      invalidates={[canApply ? ALL_QUERIES : ['approvals']]}
+      invalidates={canApply ? ALL_QUERIES : [trpc.approvals]}
     >
       {rows.map((row) => (
         <Fragment key={row.id}>
@@ -344,7 +343,7 @@ function SubjectValue({ name, value }: { name: string; value: string }) {
 /** Chooses which actions require four-eyes approval. An action can be selected only if at least two operators may perform it. */
 function ApprovalPolicyCard() {
   const { t } = useTranslation();
-  const query = useQuery(approvalPolicyQuery);
+  const query = useQuery(trpc.approvals.policy.queryOptions());
   if (query.data?.protectsContent) return null;
   return (
     <Surface title={t('consentPolicy.title')}>
@@ -408,7 +407,7 @@ function Policy({ policy }: { policy: ApprovalPolicy }) {
         action={t('consentPolicy.save')}
         onClose={() => setSaving(false)}
         onConfirm={save}
-        invalidates={[['approvals']]}
+        invalidates={[trpc.approvals]}
       />
     </Stack>
   );

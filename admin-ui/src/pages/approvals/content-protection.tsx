@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '#ui/api/client.ts';
-import { approvalPolicyQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Surface } from '#ui/components/layout.tsx';
@@ -18,7 +18,9 @@ import { toast } from '#ui/components/toast.tsx';
 export function ContentProtectionCard({ isOffer = false }: { isOffer?: boolean }) {
   const { t } = useTranslation();
   const can = useCan();
-  const { data: policy } = useQuery({ ...approvalPolicyQuery, enabled: can('approvals.policy') });
+  const { data: policy } = useQuery(
+    trpc.approvals.policy.queryOptions(undefined, { enabled: can('approvals.policy') }),
+  );
   const [turning, setTurning] = useState<'turnOn' | 'turnOff' | null>(null);
   if (!policy || (isOffer && policy.protectsContent)) return null;
   const isOn = policy.protectsContent;
@@ -67,7 +69,7 @@ export function ContentProtectionCard({ isOffer = false }: { isOffer?: boolean }
         dangerous={turning === 'turnOff'}
         onClose={() => setTurning(null)}
         onConfirm={save}
-        invalidates={[['approvals'], ['checklist']]}
+        invalidates={[trpc.approvals, trpc.checklist]}
       />
     </Surface>
   );

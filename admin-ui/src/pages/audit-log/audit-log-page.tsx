@@ -8,6 +8,7 @@ import { getRouteApi } from '@tanstack/react-router';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { AuditRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -111,7 +112,7 @@ function Events({ criteria }: { criteria: Criteria }) {
   const { t } = useTranslation();
   const [open, setOpen] = useState<AuditRow | null>(null);
   const query = useInfiniteQuery({
-    queryKey: ['events', criteria],
+    queryKey: [...trpc.audit.events.pathKey(), criteria],
     queryFn: ({ pageParam, signal }) => fetchPage(criteria, pageParam, signal),
     initialPageParam: null as string | null,
     getNextPageParam: (last) => last.next,

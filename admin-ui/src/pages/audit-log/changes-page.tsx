@@ -6,6 +6,7 @@ import { getRouteApi } from '@tanstack/react-router';
 import { useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
 import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
 import { PointInTimeFields, ReplayProgress } from '#ui/components/point-in-time.tsx';
@@ -98,7 +99,7 @@ function RangeForm({ onRefresh, ...given }: { from: string; to: string; onRefres
 function Comparison({ from, to }: { from: string; to: string }) {
   const until = useRef(to);
   const query = useQuery({
-    queryKey: ['difference', from, to],
+    queryKey: trpc.audit.difference.queryKey({ from, to }),
     async queryFn() {
       const result = await api.audit.difference.query({ from, to: until.current });
       until.current = result.until;

@@ -3,7 +3,8 @@ import { IconHistory } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import type { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { HistorySubject } from '#ui/auth/history-link.tsx';
 import { useSession } from '#ui/auth/use-session.ts';
 import { EmptyList } from '#ui/components/layout.tsx';
@@ -21,10 +22,7 @@ export function HistoryTable({ subject, title }: { subject: HistorySubject; titl
   const { t } = useTranslation();
   const organisation = useSession().organisation ?? subject.organisation;
   const [open, setOpen] = useState<Row | null>(null);
-  const query = useQuery({
-    queryKey: ['events', 'history', subject],
-    queryFn: () => api.audit.history.query({ ...subject, organisation }),
-  });
+  const query = useQuery(trpc.audit.history.queryOptions({ ...subject, organisation }));
   const titleOf = (row: Row): string =>
     row.rule ? t(`past.history.rule.${row.rule.kind}`, { place: row.rule.place }) : eventTitle(t, row);
   return (

@@ -2,6 +2,7 @@
 import { Checkbox, Select } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import type { CertificateRow } from '#ui/api/types.ts';
 import { saveFile } from '#ui/components/files.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -56,7 +57,7 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
       dangerous={dialogDecision === 'revoke' || dialogDecision === 'distrusted'}
       onClose={onClose}
       onConfirm={perform}
-      invalidates={[['certificates']]}
+      invalidates={CERTIFICATE_QUERIES}
     >
       {dialogDecision === 'trusted' && (
         <LongText>

@@ -6,6 +6,7 @@ import { type DragEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '#ui/api/client.ts';
 import { errorText } from '#ui/api/error-text.ts';
+import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import { invalidate } from '#ui/api/query-client.ts';
 import type { ImportReport } from '#ui/api/types.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -207,7 +208,7 @@ function useImport() {
         await runStep(entry, (content) => api.certificates.import.mutate({ ...content, reason }), 'imported');
       }
     },
-    onSettled: () => invalidate(['certificates']),
+    onSettled: () => invalidate(...CERTIFICATE_QUERIES),
   });
   return {
     files,

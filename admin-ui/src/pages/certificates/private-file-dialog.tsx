@@ -2,8 +2,7 @@
 import { PasswordInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { approvalPolicyQuery, approvalsQuery } from '#ui/api/queries.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { saveFile } from '#ui/components/files.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { TextLink } from '#ui/components/links.tsx';
@@ -27,9 +26,9 @@ interface PrivateFileDialogProps {
 
 /** The state of the approval that this export may need. */
 function useApproval(keyIds: string, opened: boolean): 'not-needed' | 'to-ask' | 'waiting' | 'approved' {
-  const policy = useQuery({ ...approvalPolicyQuery, enabled: opened });
+  const policy = useQuery(trpc.approvals.policy.queryOptions(undefined, { enabled: opened }));
   const isRequired = policy.data?.demandedFor.includes('export-private-key') ?? false;
-  const requests = useQuery({ ...approvalsQuery, enabled: opened && isRequired });
+  const requests = useQuery(trpc.approvals.list.queryOptions(undefined, { enabled: opened && isRequired }));
   if (!isRequired) return 'not-needed';
   const ownRequests = requests.data?.filter((row) => row.isOwn && row.about.key === keyIds) ?? [];
   if (ownRequests.some(({ state }) => state === 'approved')) return 'approved';
@@ -51,7 +50,7 @@ export function PrivateFileDialog(props: PrivateFileDialogProps) {
     } catch (error) {
       redirectForApproval(error);
     } finally {
-      await invalidate(['approvals']);
+      await invalidate(trpc.approvals);
     }
     form.setValues({ password: '' });
   };

@@ -4,6 +4,7 @@ import { Group, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ImportReport } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { certificateLink, TextLink } from '#ui/components/links.tsx';
@@ -11,7 +12,6 @@ import { Caption, ItemTitle, LongText, StatusBadge, type Tone } from '#ui/compon
 import { formatFingerprint, formatValidity } from './certificate-text.ts';
 import { noteText } from './note-text.ts';
 import { TrustButton } from './trust-button.tsx';
-import { privateCasQuery } from './trust-queries.ts';
 import { useMayChange } from './use-may-change.ts';
 
 export const OUTCOME_TONES: Record<ImportReport['entries'][number]['outcome'], Tone> = {
@@ -69,7 +69,9 @@ function AuthorityNote({ entry: { id, name, note } }: { entry: ImportReport['ent
   const { t } = useTranslation();
   const can = useCan();
   const mayChange = useMayChange();
-  const { data } = useQuery({ ...privateCasQuery, enabled: can('authorities.private') });
+  const { data } = useQuery(
+    trpc.authorities.private.queryOptions(undefined, { enabled: can('authorities.private') }),
+  );
   const known = data?.find((row) => row.id === id);
   if (known?.state === 'trusted') return <Caption>{t('undecided.trusted.done')}</Caption>;
   return (

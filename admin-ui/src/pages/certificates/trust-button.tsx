@@ -3,6 +3,7 @@
 import { Text } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import { runForEach } from '#ui/components/bulk-action.ts';
 import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
 import { dialogTexts, ReasonButton, ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -36,7 +37,7 @@ export function TrustButton({ id, name, trust, isPending, note, procedure }: Tru
       {...dialogTexts(t, topic, { name: shortName(name) })}
       onConfirm={(reason) => procedure.mutate({ id, trust, reason })}
       success={t(`${topic}.done`)}
-      invalidates={[['certificates']]}
+      invalidates={CERTIFICATE_QUERIES}
     >
       {note && <BodyText>{note}</BodyText>}
       <Fingerprint id={id} />
@@ -73,7 +74,7 @@ export function BulkTrustButton({ items, trust, note, procedure, onDone }: BulkT
                 reportHolds((await procedure.mutate({ id, trust, reason })) ?? null, name),
             )
           }
-          invalidates={[['certificates']]}
+          invalidates={CERTIFICATE_QUERIES}
           onClose={() => setShown(null)}
           onDone={onDone}
         >

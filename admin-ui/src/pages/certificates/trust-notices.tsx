@@ -2,11 +2,10 @@
 
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { TextLink } from '#ui/components/links.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
-import { discoveryQuery, publicRootsQuery, undecidedQuery } from './trust-queries.ts';
 
 function LinkNotice({
   text,
@@ -32,12 +31,10 @@ export function PendingNotice() {
   const { t } = useTranslation();
   const can = useCan();
   const enabled = can('certificates.conflicts');
-  const cas = useQuery({ ...undecidedQuery, enabled: enabled && can('authorities.undecided') });
-  const keys = useQuery({
-    queryKey: ['certificates', 'conflicts', 'count'],
-    queryFn: () => api.certificates.conflicts.query({ pageRows: 1 }),
-    enabled,
-  });
+  const cas = useQuery(
+    trpc.authorities.undecided.queryOptions(undefined, { enabled: enabled && can('authorities.undecided') }),
+  );
+  const keys = useQuery(trpc.certificates.conflicts.queryOptions({ pageRows: 1 }, { enabled }));
   const count = (cas.data?.length ?? 0) + (keys.data?.total ?? 0);
   return (
     count > 0 && (
@@ -54,8 +51,10 @@ export function PendingNotice() {
 export function OtherPendingNotices() {
   const { t } = useTranslation();
   const can = useCan();
-  const store = useQuery({ ...publicRootsQuery, enabled: can('publicRoots.list') });
-  const discovery = useQuery({ ...discoveryQuery, enabled: can('discovery.state') });
+  const store = useQuery(trpc.publicRoots.list.queryOptions(undefined, { enabled: can('publicRoots.list') }));
+  const discovery = useQuery(
+    trpc.discovery.state.queryOptions(undefined, { enabled: can('discovery.state') }),
+  );
   const roots = store.data?.roots.filter(({ state }) => state === 'pending').length ?? 0;
   const domains = discovery.data?.discovered.filter(({ pending }) => pending).length ?? 0;
   return (
@@ -82,7 +81,9 @@ export function OtherPendingNotices() {
 /** With `offerOnly`, it appears only on an upgraded gateway whose public roots have never been turned on. */
 export function PublicRootsNotice({ offerOnly = false }: { offerOnly?: boolean }) {
   const { t } = useTranslation();
-  const { data } = useQuery({ ...publicRootsQuery, enabled: useCan()('publicRoots.list') });
+  const { data } = useQuery(
+    trpc.publicRoots.list.queryOptions(undefined, { enabled: useCan()('publicRoots.list') }),
+  );
   if (!data || (offerOnly && data.isSetUp)) return null;
   return (
     <LinkNotice

@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ServiceAddressStatus } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
@@ -31,12 +31,12 @@ export function AddressCard() {
   const can = useCan();
   const [dialog, setDialog] = useState<'set' | 'remove' | 'keepalived' | Row | null>(null);
   const [hasChanged, setHasChanged] = useState(false);
-  const { data, error, isError } = useQuery({
-    queryKey: ['cluster', 'address'],
-    queryFn: () => api.serviceAddress.status.query(),
-    refetchInterval: REFRESH_MS,
-    enabled: can('serviceAddress.status'),
-  });
+  const { data, error, isError } = useQuery(
+    trpc.serviceAddress.status.queryOptions(undefined, {
+      refetchInterval: REFRESH_MS,
+      enabled: can('serviceAddress.status'),
+    }),
+  );
   if (!data) return <LoadFailure title={t('serviceAddress.title')} error={error} />;
   const { name, addresses, gateways } = data;
   const isSet = name !== null || addresses.length > 0;

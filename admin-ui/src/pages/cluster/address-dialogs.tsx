@@ -3,6 +3,8 @@ import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ServiceAddressStatus } from '#ui/api/types.ts';
 import { ActionButton } from '#ui/components/buttons.tsx';
 import { Dialog } from '#ui/components/dialog.tsx';
@@ -49,7 +51,7 @@ function CheckedDialog({ texts, request, children, onClose, onChanged }: Checked
           .then(follow)
           .then(onChanged)
       }
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     >
       {children}
       <ActionButton action={check}>{t('serviceAddress.check')}</ActionButton>
@@ -133,17 +135,14 @@ export function RemoveAddressDialog({ onClose, onChanged }: ChangeProps) {
       {...dialogTexts(t, 'serviceAddress.remove')}
       onClose={onClose}
       onConfirm={(reason) => api.serviceAddress.remove.mutate({ reason }).then(follow).then(onChanged)}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     />
   );
 }
 
 export function KeepalivedDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['cluster', 'keepalived'],
-    queryFn: () => api.serviceAddress.keepalived.query(),
-  });
+  const query = useQuery(trpc.serviceAddress.keepalived.queryOptions());
   return (
     <Dialog opened title={t('serviceAddress.keepalived.title')} onClose={onClose}>
       <BodyText>{t('serviceAddress.keepalived.text')}</BodyText>

@@ -8,7 +8,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { approvalPolicyQuery } from '#ui/api/queries.ts';
+import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ClusterMember, ClusterStatus } from '#ui/api/types.ts';
 import { useSession } from '#ui/auth/use-session.ts';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -73,7 +74,7 @@ export function ClusterDialogs({ dialog, status, onOpen }: ClusterDialogsProps) 
 /** Turns a standalone gateway into a cluster, after showing the steps involved. */
 function CreateClusterDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const plan = useQuery({ queryKey: ['cluster', 'plan'], queryFn: () => api.cluster.plan.query() });
+  const plan = useQuery(trpc.cluster.plan.queryOptions());
   const isDemo = useSession().mailbox; // A gateway in demo mode shares no settings.
   const form = useForm({ isShared: !isDemo });
   return (
@@ -84,7 +85,7 @@ function CreateClusterDialog({ onClose }: { onClose(): void }) {
       onClose={onClose}
       onConfirm={(reason) => api.cluster.init.mutate({ keepSettings: !form.values.isShared, reason })}
       success={t('cluster.form.done')}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     >
       <QueryResult query={plan}>{(steps) => <StepList steps={steps} />}</QueryResult>
       {isDemo ? (
@@ -113,7 +114,7 @@ function DrainDialog({ member: { node, name }, onClose }: { member: ClusterMembe
       action={t('cluster.drain.action')}
       onClose={onClose}
       onConfirm={(reason) => api.cluster.drain.mutate({ member: node, on: true, reason })}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     />
   );
 }
@@ -127,10 +128,7 @@ interface ReplaceDialogProps {
 /** Shows the steps for replacing a member and asks for confirmation. */
 function ReplaceDialog({ member: { node, name }, onClose, onStarted }: ReplaceDialogProps) {
   const { t } = useTranslation();
-  const plan = useQuery({
-    queryKey: ['cluster', 'replacePlan', node],
-    queryFn: () => api.cluster.replacePlan.query({ member: node }),
-  });
+  const plan = useQuery(trpc.cluster.replacePlan.queryOptions({ member: node }));
   return (
     <ReasonDialog
       title={t('cluster.replace.title', { name })}
@@ -141,7 +139,7 @@ function ReplaceDialog({ member: { node, name }, onClose, onStarted }: ReplaceDi
       blocked={!plan.isSuccess}
       onClose={onClose}
       onConfirm={(reason) => api.cluster.replace.mutate({ member: node, reason })}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
       onDone={onStarted}
     >
       <QueryResult query={plan}>
@@ -167,7 +165,7 @@ function EndReplacementDialog({ name, onClose }: { name: string; onClose(): void
       onClose={onClose}
       onConfirm={(reason) => api.cluster.endReplacement.mutate({ reason })}
       success={t('cluster.replace.ended', { name })}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     />
   );
 }
@@ -180,7 +178,7 @@ function CancelRecoveryDialog({ onClose }: { onClose(): void }) {
       onClose={onClose}
       onConfirm={(reason) => api.cluster.recover.mutate({ confirmDead: [], cancel: true, reason })}
       success={t('cluster.callOff.done')}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     />
   );
 }
@@ -194,7 +192,7 @@ function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): 
   const isExternal = status.external !== '';
   const self = status.members.find(({ isSelf }) => isSelf)?.name ?? '';
   const form = useForm({ name: '', password: '', code: '' });
-  const policy = useQuery(approvalPolicyQuery);
+  const policy = useQuery(trpc.approvals.policy.queryOptions());
   const needsApproval = policy.data?.demandedFor.includes('recover-cluster') ?? false;
   return (
     <ReasonDialog
@@ -211,7 +209,7 @@ function RecoverDialog({ status, onClose }: { status: ClusterStatus; onClose(): 
         })
       }
       success={t('cluster.recover.done')}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     >
       <Stack gap="sm">
         <Notice tone="bad" title={t('cluster.recover.sure')}>
@@ -286,7 +284,7 @@ function RemoveDialog({ member, members, isExternal, onClose }: RemoveDialogProp
       dangerous
       onClose={onClose}
       onConfirm={remove}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     >
       <Stack gap="sm">
         <StepList steps={steps.map((step) => t(`cluster.remove.step.${step}`, { name }))} />

@@ -4,7 +4,7 @@ import { Code, Group, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import type { MasterKeyStatus } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { CopyTextButton, SecondaryButton } from '#ui/components/buttons.tsx';
@@ -19,11 +19,11 @@ const MOVING_POLL_MS = 1_000;
 
 export function ClusterKeyCard() {
   const { t } = useTranslation();
-  const { data, error } = useQuery({
-    queryKey: ['master-key'],
-    queryFn: () => api.keyHome.status.query(), // legacy name
-    refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
-  });
+  const { data, error } = useQuery(
+    trpc.keyHome.status.queryOptions(undefined, {
+      refetchInterval: ({ state }) => (state.data?.move ? MOVING_POLL_MS : REFRESH_MS),
+    }),
+  );
   if (!data) return <LoadFailure title={t('clusterKey.title')} error={error} />;
   const { home: store, move, gateways, missing, surplus: staleTrust } = data;
   const hasTokens = store === 'token' || gateways.some(({ token }) => token !== null);
@@ -97,7 +97,7 @@ function MoveKeyButton({ to, missing }: { to: MasterKeyStatus['home'] } & Pick<M
         button={<SecondaryButton>{t(`${texts}.action`)}</SecondaryButton>}
         {...dialogTexts(t, texts)}
         onConfirm={(reason) => api.keyHome.move.mutate({ to, reason })} // legacy name
-        onDone={() => invalidate(['master-key'])}
+        onDone={() => invalidate(trpc.keyHome)}
       />
     </Group>
   );

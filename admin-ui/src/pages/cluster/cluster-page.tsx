@@ -5,8 +5,8 @@ import { IconServer2 } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
 import { VIEWED_AT } from '#ui/api/past.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ClusterStatus } from '#ui/api/types.ts';
 import { useCan, useSession } from '#ui/auth/use-session.ts';
 import { AddButton, SecondaryButton } from '#ui/components/buttons.tsx';
@@ -42,12 +42,12 @@ function CurrentCluster() {
   const can = useCan();
   const isDemo = useSession().mailbox;
   const [dialog, setDialog] = useState<ClusterDialog | null>(null);
-  const query = useQuery({
-    queryKey: ['cluster'],
-    queryFn: () => api.cluster.status.query(),
-    refetchInterval: ({ state: { data } }) =>
-      data?.departure || data?.replacement || data?.switchover ? ACTIVE_POLL_MS : REFRESH_MS,
-  });
+  const query = useQuery(
+    trpc.cluster.status.queryOptions(undefined, {
+      refetchInterval: ({ state: { data } }) =>
+        data?.departure || data?.replacement || data?.switchover ? ACTIVE_POLL_MS : REFRESH_MS,
+    }),
+  );
   useCompletionToasts(query.data);
   const isProgressOpen = dialog?.kind === 'follow';
   const isReplacementOver = query.data?.replacement === null;

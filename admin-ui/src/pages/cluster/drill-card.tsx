@@ -6,6 +6,8 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { DrillReport } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -29,12 +31,12 @@ export function DrillCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [isOpen, setOpen] = useState(false);
-  const { data, error } = useQuery({
-    queryKey: ['cluster', 'drill'],
-    queryFn: () => api.drill.status.query(),
-    refetchInterval: ({ state }) => (state.data?.state === 'running' ? ACTIVE_POLL_MS : REFRESH_MS),
-    enabled: can('drill.status'),
-  });
+  const { data, error } = useQuery(
+    trpc.drill.status.queryOptions(undefined, {
+      refetchInterval: ({ state }) => (state.data?.state === 'running' ? ACTIVE_POLL_MS : REFRESH_MS),
+      enabled: can('drill.status'),
+    }),
+  );
   if (data === undefined) return <LoadFailure title={t('drill.title')} error={error} />;
   return (
     <Card title={t('drill.title')} gap="md">
@@ -96,7 +98,7 @@ function Report({
 
 function DrillDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
-  const plan = useQuery({ queryKey: ['drill-plan'], queryFn: () => api.drill.plan.query({}), gcTime: 0 });
+  const plan = useQuery(trpc.drill.plan.queryOptions({}, { gcTime: 0 }));
   return (
     <ReasonDialog
       needsReason={false}
@@ -104,7 +106,7 @@ function DrillDialog({ onClose }: { onClose(): void }) {
       blocked={plan.data?.obstacles.length !== 0}
       onClose={onClose}
       onConfirm={(reason) => api.drill.start.mutate({ reason })}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     >
       <QueryResult query={plan}>
         {({ gateways, obstacles }) =>

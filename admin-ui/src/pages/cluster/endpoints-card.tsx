@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { CopyTextButton } from '#ui/components/buttons.tsx';
 import { SelectField } from '#ui/components/fields.tsx';
 import { Card } from '#ui/components/layout.tsx';
@@ -26,7 +27,10 @@ async function settingsFor(
 export function EndpointsCard({ members }: { members: readonly string[] }) {
   const { t } = useTranslation();
   const [product, setProduct] = useState<Product>('postfix');
-  const query = useQuery({ queryKey: ['endpoints', product, members], queryFn: () => settingsFor(product) });
+  const query = useQuery({
+    queryKey: [...trpc.endpoints.pathKey(), product, members],
+    queryFn: () => settingsFor(product),
+  });
   return (
     <Card title={t('endpoints.title')} gap="md">
       <BodyText>{t('endpoints.lead')}</BodyText>

@@ -7,7 +7,8 @@ import { DataList, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { overviewQuery } from '#ui/api/queries.ts';
+import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ClusterCondition, ClusterDeparture, ClusterStatus, MemberSummary } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
@@ -66,7 +67,9 @@ export function Members({ status, onOpen }: MembersProps) {
   const nameOf = (node: string): string => members.find((member) => member.node === node)?.name ?? node;
   const opener = (procedure: string, dialog: ClusterDialog): (() => void) | null =>
     can(procedure) ? () => onOpen(dialog) : null;
-  const overview = useQuery({ ...overviewQuery, refetchInterval: REFRESH_MS }).data;
+  const overview = useQuery(
+    trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }),
+  ).data;
   // The notices below already cover the condition and a drain.
   const shown = [condition, 'log-not-writable', 'gateway-leaving', 'member-drained'];
   const alerts = overview?.clusterAlarms ?? [];
@@ -192,7 +195,7 @@ const COUNTS = ['mirrored', 'unmirrored', 'held', 'adopted', 'possibleDoubles'] 
 /** The replicas of accepted messages: ours on other gateways, and theirs here. Hidden if the gateway reports none. */
 function CopiesCard() {
   const { t } = useTranslation();
-  const query = useQuery({ ...overviewQuery, refetchInterval: REFRESH_MS });
+  const query = useQuery(trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   const copies = query.data?.status.copies;
   if (!copies) return <LoadFailure title={t('copies.title')} error={query.error} />;
   return (
@@ -220,7 +223,7 @@ function DepartureNotice({ departure, canCancel }: DepartureNoticeProps) {
   const { node, name, aim: purpose, reason, givenUp: failure } = departure;
   const cancel = useAction(
     () => api.cluster.drain.mutate({ member: node, on: false, reason: t('cluster.drain.stay') }),
-    { invalidates: [['cluster']] },
+    { invalidates: CLUSTER_QUERIES },
   );
   const isInProgress = failure === '';
   const retryHint = purpose === 'out' ? 'cluster.drain.againOut' : 'cluster.drain.againEmpty';

@@ -4,7 +4,7 @@ import { List, Timeline } from '@mantine/core';
 import { IconCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { BodyText, Hint, LongText } from '#ui/components/text.tsx';
 
@@ -55,12 +55,12 @@ const REFRESH_MS = 2_000;
 export function DrainProgress({ node }: { node: string }) {
   const { t } = useTranslation();
   const can = useCan();
-  const { data } = useQuery({
-    queryKey: ['cluster', 'draining', node],
-    queryFn: () => api.cluster.draining.query({ member: node }),
-    refetchInterval: REFRESH_MS,
-    enabled: can('cluster.draining'),
-  });
+  const { data } = useQuery(
+    trpc.cluster.draining.queryOptions(
+      { member: node },
+      { refetchInterval: REFRESH_MS, enabled: can('cluster.draining') },
+    ),
+  );
   if (!data) return null;
   const { left, handedOver, waitsFor } = data;
   const progress = t('cluster.drain.left', { count: left, handedOver });

@@ -6,6 +6,7 @@ import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
 import type { ClusterReplacement, ClusterStatus, ReplacementStage } from '#ui/api/types.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
 import { Dialog } from '#ui/components/dialog.tsx';
@@ -74,7 +75,7 @@ function ResumeReplacement({ replacement, why }: { replacement: ClusterReplaceme
   const { t } = useTranslation();
   const form = useForm({ withoutDrain: false });
   const resume = useAction(() => api.cluster.replace.mutate({ member: node, ...form.values, reason }), {
-    invalidates: [['cluster']],
+    invalidates: CLUSTER_QUERIES,
   });
   return (
     <Stack gap="xs" align="flex-start">

@@ -2,6 +2,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ClusterMember, ClusterStatus } from '#ui/api/types.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Notice } from '#ui/components/notice.tsx';
@@ -18,10 +20,7 @@ export function SwitchoverDialog({
   onClose(): void;
 }) {
   const { t } = useTranslation();
-  const plan = useQuery({
-    queryKey: ['cluster', 'switchoverPlan', node],
-    queryFn: () => api.cluster.switchoverPlan.query({ member: node }),
-  });
+  const plan = useQuery(trpc.cluster.switchoverPlan.queryOptions({ member: node }));
   return (
     <ReasonDialog
       needsReason={false}
@@ -31,7 +30,7 @@ export function SwitchoverDialog({
       blocked={!plan.isSuccess}
       onClose={onClose}
       onConfirm={(reason) => api.cluster.switchover.mutate({ member: node, reason })}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     >
       <QueryResult query={plan}>
         {({ from }) => (

@@ -6,6 +6,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { UpgradePlan, UpgradeRow, UpgradeStatus } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -25,12 +27,13 @@ export function UpgradeCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [dialog, setDialog] = useState<'begin' | 'goOn' | 'cancel' | null>(null);
-  const { data, error, isError } = useQuery({
-    queryKey: ['cluster', 'upgrade'],
-    queryFn: () => api.upgrade.status.query(),
-    refetchInterval: ({ state }) => (state.data?.upgrade?.state === 'running' ? ACTIVE_POLL_MS : REFRESH_MS),
-    enabled: can('upgrade.status'),
-  });
+  const { data, error, isError } = useQuery(
+    trpc.upgrade.status.queryOptions(undefined, {
+      refetchInterval: ({ state }) =>
+        state.data?.upgrade?.state === 'running' ? ACTIVE_POLL_MS : REFRESH_MS,
+      enabled: can('upgrade.status'),
+    }),
+  );
   if (!data) return <LoadFailure title={t('upgrade.title')} error={error} />;
   const { upgrade } = data;
   const activeUpgrade = upgrade?.state === 'running' || upgrade?.state === 'stopped' ? upgrade : null;
@@ -115,11 +118,7 @@ function Progress({ upgrade }: { upgrade: UpgradeRow }) {
 const DEBOUNCE_MS = 600; // Each plan queries every gateway.
 
 const usePlan = (version: string | undefined) =>
-  useQuery({
-    queryKey: ['upgradePlan', version],
-    queryFn: () => api.upgrade.plan.query({ version }),
-    gcTime: 0,
-  });
+  useQuery(trpc.upgrade.plan.queryOptions({ version }, { gcTime: 0 }));
 
 function UpgradeDialog({ onClose }: { onClose(): void }) {
   const { t } = useTranslation();
@@ -139,7 +138,7 @@ function UpgradeDialog({ onClose }: { onClose(): void }) {
       blocked={!isPossible}
       onClose={onClose}
       onConfirm={(reason) => api.upgrade.begin.mutate({ version, reason })}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     >
       <TextField
         label={t('upgrade.version')}
@@ -191,7 +190,7 @@ function ResumeUpgradeDialog({ upgrade, onClose }: { upgrade: UpgradeRow; onClos
       explanation={t('upgrade.goOn.text', { name: gateways[done] })}
       onClose={onClose}
       onConfirm={(reason) => api.upgrade.goOn.mutate({ withoutDrain: form.values.withoutDrain, reason })}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     >
       {step === 'drain' && <Checkbox label={t('upgrade.withoutDrain')} {...form.checkbox('withoutDrain')} />}
     </ReasonDialog>
@@ -207,7 +206,7 @@ function CancelUpgradeDialog({ onClose }: { onClose(): void }) {
       explanation={t('upgrade.cancel.text')}
       onClose={onClose}
       onConfirm={(reason) => api.upgrade.cancel.mutate({ reason })}
-      invalidates={[['cluster']]}
+      invalidates={CLUSTER_QUERIES}
     />
   );
 }

@@ -2,6 +2,7 @@
 import { FileInput, Textarea, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { fileAsBase64 } from '#ui/components/files.ts';
 import { dialogTexts, FormDialog } from '#ui/components/form-dialog.tsx';
 import { splitList, useForm } from '#ui/components/use-form.ts';
@@ -33,7 +34,7 @@ export function ComposeDialog({ opened, onClose, onSent }: ComposeDialogProps) {
       opened={opened}
       onClose={onClose}
       form={form}
-      invalidates={[['mailbox']]}
+      invalidates={[trpc.mailbox.list]}
       onSubmit={send}
     >
       <TextInput

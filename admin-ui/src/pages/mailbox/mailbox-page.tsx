@@ -7,6 +7,7 @@ import { useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { useInsidePort } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { MailboxRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, RowButton } from '#ui/components/buttons.tsx';
@@ -45,11 +46,7 @@ export function MailboxPage() {
   const port = useInsidePort();
   const [selection, setSelection] = useState<Selection>(null);
   const messagePane = useRef<HTMLDivElement>(null);
-  const query = useQuery({
-    queryKey: ['mailbox'],
-    queryFn: () => api.mailbox.list.query(),
-    refetchInterval: REFRESH_MS,
-  });
+  const query = useQuery(trpc.mailbox.list.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   const open = openRow(query.data ?? [], selection);
   const select = (id: string): void => {
     setSelection({ id });
@@ -114,7 +111,7 @@ interface MessageListProps {
 function MessageList({ rows, openId, onOpen }: MessageListProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const clear = useAction(() => api.mailbox.clear.mutate(), { invalidates: [['mailbox']] });
+  const clear = useAction(() => api.mailbox.clear.mutate(), { invalidates: [trpc.mailbox.list] });
   const subjectOf = (row: MailboxRow): string => row.subject || t('mailbox.noSubject');
   return (
     <Stack>

@@ -4,6 +4,7 @@ import { IconLockCheck } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { MailboxMail } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, RowButton, SubtleButton } from '#ui/components/buttons.tsx';
@@ -31,15 +32,18 @@ interface MessageViewProps {
 export function MessageView({ id, onOpen, onReplied }: MessageViewProps) {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({
-    queryKey: ['mailbox-message', id],
-    queryFn: () => api.mailbox.get.query({ id }),
-    refetchInterval: ({ state: { data } }) =>
-      data?.protection === 'pdf-encrypted' && data.pdfPassword === null ? PASSWORD_POLL_MS : false,
-  });
+  const query = useQuery(
+    trpc.mailbox.get.queryOptions(
+      { id },
+      {
+        refetchInterval: ({ state: { data } }) =>
+          data?.protection === 'pdf-encrypted' && data.pdfPassword === null ? PASSWORD_POLL_MS : false,
+      },
+    ),
+  );
   const reply = useAction(() => api.mailbox.answerEncrypted.mutate({ id }), {
     success: t('mailbox.answered'),
-    invalidates: [['mailbox']],
+    invalidates: [trpc.mailbox.list],
     onSuccess: onReplied,
   });
   return (

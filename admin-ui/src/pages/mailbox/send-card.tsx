@@ -4,6 +4,7 @@ import { IconPencil, IconSend } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { Card } from '#ui/components/layout.tsx';
@@ -31,7 +32,7 @@ export function SendCard({ onSent }: { onSent(sent: SentMessage): void }) {
       setSent(null);
       return api.mailbox.runSample.mutate({ technology });
     },
-    { invalidates: [['mailbox']], onSuccess: showResult },
+    { invalidates: [trpc.mailbox.list], onSuccess: showResult },
   );
   const composeButton = (
     <SecondaryButton leftSection={<IconPencil size={16} aria-hidden />} onClick={() => setIsComposing(true)}>

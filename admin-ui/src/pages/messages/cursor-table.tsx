@@ -1,6 +1,6 @@
 /** The table of message tracking. The gateways return its rows a page at a time, each with the cursor of the next. */
 import { Group, Stack } from '@mantine/core';
-import { keepPreviousData, useQuery } from '@tanstack/react-query';
+import { keepPreviousData, type QueryKey, useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { type ReactNode, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -50,7 +50,7 @@ export const gatewayGaps = (
 
 /** `key` is the query key, including all filters. When it changes, the table returns to the first page. */
 export function useCursorPages<Page extends CursorPage<unknown>>(
-  key: readonly unknown[],
+  key: QueryKey,
   fetchPage: (page: { after: string | null; limit: number; isExport?: true }) => Promise<Page>,
   limit = PAGE_ROWS,
 ) {

@@ -3,7 +3,7 @@ import { Button, Group, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { StackForm } from '#ui/components/forms.tsx';
@@ -15,12 +15,11 @@ import { timeZone } from '#ui/components/time-zone.ts';
 import { toast } from '#ui/components/toast.tsx';
 import { splitList, useForm } from '#ui/components/use-form.ts';
 
-const DIGEST_KEY = ['held', 'digest'];
 type Digest = Awaited<ReturnType<typeof api.queue.digest.query>>;
 
 export function DigestCard() {
   const { t } = useTranslation();
-  const query = useQuery({ queryKey: DIGEST_KEY, queryFn: () => api.queue.digest.query() });
+  const query = useQuery(trpc.queue.digest.queryOptions());
   return (
     <Surface title={t('digest.title')}>
       <QueryResult query={query}>
@@ -41,7 +40,7 @@ function DigestForm({ digest }: { digest: Digest }) {
       api.queue.setDigest.mutate({ settings: settings && { ...settings, to: [...settings.to] } }),
     onSuccess: async (_, settings) => {
       toast(t(settings === null ? 'digest.ended' : 'digest.saved'));
-      await invalidate(DIGEST_KEY);
+      await invalidate(trpc.queue.digest);
     },
   });
   const addresses = splitList(to);

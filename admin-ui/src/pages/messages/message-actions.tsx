@@ -13,7 +13,7 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { isApiError } from '#ui/api/client.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
 import { TextField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -25,7 +25,7 @@ import { actOnWaiting, FINDINGS, type MessageAction, type Waiting } from './wait
 
 const TEXT_CHARS_MAX = 300; // The server's limit.
 const NAMED_MESSAGES_MAX = 3;
-const AFFECTED_QUERIES = [['mail'], ['mails'], ['held'], ['queue']];
+const AFFECTED_QUERIES = [trpc.mails, trpc.queue];
 
 const ICONS = {
   release: IconSend,

@@ -5,8 +5,8 @@ import { IconMailOff } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
 import { urlAt } from '#ui/api/past.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { Decision, MessageTrace } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -35,11 +35,12 @@ const isOpen = (mail: MessageTrace): boolean =>
   [mail, ...mail.outcomes, ...mail.reports].some(({ status }) => OPEN_STATUSES.includes(status));
 
 export function MessageDetails({ spoolId }: { spoolId: string }) {
-  const query = useQuery({
-    queryKey: ['mail', spoolId],
-    queryFn: () => api.mails.get.query({ spoolId }),
-    refetchInterval: ({ state }) => (state.data?.mail && isOpen(state.data.mail) ? REFRESH_MS : false),
-  });
+  const query = useQuery(
+    trpc.mails.get.queryOptions(
+      { spoolId },
+      { refetchInterval: ({ state }) => (state.data?.mail && isOpen(state.data.mail) ? REFRESH_MS : false) },
+    ),
+  );
   return (
     <QueryResult query={query}>
       {({ mail, silent: unreachable }) => (

@@ -1,9 +1,9 @@
 /** Message tracking: one table, whose views are all messages, the quarantine, the queue and the SMTP rejections. */
 import { SegmentedControl } from '@mantine/core';
-import { useQuery } from '@tanstack/react-query';
+import { type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { formatNumber } from '#ui/components/format.tsx';
 import { PageHeader } from '#ui/components/layout.tsx';
@@ -60,17 +60,10 @@ export function MessagesPage() {
 }
 
 /** Empty until it is known. A `+` says that a gateway did not respond. */
-function useCount(
-  topic: string,
-  needs: string,
-  fetch: () => Promise<{ total: number; silent: readonly string[] }>,
-) {
-  const { data, isError } = useQuery({
-    queryKey: [topic, 'count'],
-    queryFn: fetch,
-    enabled: useCan()(needs),
-    refetchInterval: REFRESH_MS,
-  });
+function countText({
+  data,
+  isError,
+}: UseQueryResult<{ total: number; silent: readonly string[] }, unknown>): string {
   return data && !isError ? `${formatNumber(data.total)}${data.silent.length > 0 ? '+' : ''}` : '';
 }
 
@@ -80,14 +73,21 @@ function ViewSwitch({ view }: { view: View }) {
   const can = useCan();
   const navigate = useNavigate();
   const { filters } = useTrackingUrl();
-  const rejected = useCount('mails', 'mails.flow', async () => {
-    const { rows, silent } = await api.mails.flow.query({ range: '24h' });
-    return { total: rows.reduce((sum, { refused }) => sum + refused, 0), silent };
+  const polling = (procedure: string) => ({ enabled: can(procedure), refetchInterval: REFRESH_MS });
+  const quarantine = useQuery(
+    trpc.queue.heldEverywhere.queryOptions({ limit: 1 }, polling(NEEDS.quarantine)),
+  );
+  const queue = useQuery(trpc.queue.queuedEverywhere.queryOptions({ limit: 1 }, polling(NEEDS.queue)));
+  const flow = useQuery({
+    ...trpc.mails.flow.queryOptions({ range: '24h' }),
+    ...polling('mails.flow'),
+    select: ({ rows, silent }) => ({ total: rows.reduce((sum, { refused }) => sum + refused, 0), silent }),
   });
+  const rejected = countText(flow);
   const counts = {
     all: '',
-    quarantine: useCount('held', NEEDS.quarantine, () => api.queue.heldEverywhere.query({ limit: 1 })),
-    queue: useCount('queue', NEEDS.queue, () => api.queue.queuedEverywhere.query({ limit: 1 })),
+    quarantine: countText(quarantine),
+    queue: countText(queue),
     rejected: rejected && t('tracking.perDay', { number: rejected }),
   };
   const offered = VIEWS.filter((one) => can(NEEDS[one]));

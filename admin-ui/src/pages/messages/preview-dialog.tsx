@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { MessagePreview, QuarantineRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { Dialog } from '#ui/components/dialog.tsx';
@@ -11,7 +12,6 @@ import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatBytes } from '#ui/components/format.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { Caption, Fact, Hint, LongText, RowTitle } from '#ui/components/text.tsx';
-import { previewSettingsQuery } from './preview-setting.tsx';
 import './preview.css';
 
 const MAIN_FIELD = /^(?:from|to|cc|bcc|date|subject)$/i;
@@ -21,7 +21,7 @@ const INDENT_DEPTH_MAX = 3;
 /** Render `dialog` outside the rows, so that it stays open when the list changes. */
 export function usePreview() {
   const isAllowed = useCan()('queue.preview');
-  const { data } = useQuery({ ...previewSettingsQuery, enabled: isAllowed });
+  const { data } = useQuery(trpc.queue.previewSettings.queryOptions(undefined, { enabled: isAllowed }));
   const [row, setRow] = useState<QuarantineRow | null>(null);
   return {
     isOffered: ({ kind }: QuarantineRow): boolean =>

@@ -3,6 +3,7 @@ import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { dialogTexts, ReasonButton } from '#ui/components/form-dialog.tsx';
@@ -10,15 +11,10 @@ import { Surface } from '#ui/components/layout.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 
-export const previewSettingsQuery = {
-  queryKey: ['preview-settings'],
-  queryFn: () => api.queue.previewSettings.query(),
-};
-
 export function PreviewSettingCard() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery(previewSettingsQuery);
+  const query = useQuery(trpc.queue.previewSettings.queryOptions());
   return (
     <Surface title={t('preview.setting')}>
       <QueryResult query={query}>
@@ -33,7 +29,7 @@ export function PreviewSettingCard() {
                     button={<SecondaryButton size="xs">{t(`${topic}.action`)}</SecondaryButton>}
                     {...dialogTexts(t, topic)}
                     onConfirm={(reason) => api.queue.setPreview.mutate({ enabled: !enabled, reason })}
-                    invalidates={[previewSettingsQuery.queryKey]}
+                    invalidates={[trpc.queue.previewSettings]}
                   />
                 </Group>
               )}

@@ -4,7 +4,7 @@ import { DataList, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { failureText, reasonText } from '#ui/api/reasons.ts';
 import type { MessageOutline, QuarantineRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -20,11 +20,9 @@ import { QuarantineActions } from './quarantine-actions.tsx';
 export function QuarantineCards({ spoolId }: { spoolId: string }) {
   const { t } = useTranslation();
   const can = useCan();
-  const held = useQuery({
-    queryKey: ['mail', spoolId, 'held'],
-    queryFn: () => api.queue.heldEverywhere.query({ search: spoolId }),
-    enabled: can('queue.heldEverywhere'),
-  });
+  const held = useQuery(
+    trpc.queue.heldEverywhere.queryOptions({ search: spoolId }, { enabled: can('queue.heldEverywhere') }),
+  );
   if (held.error) return <ErrorNotice error={held.error} />;
   return held.data?.rows.map((part) => (
     <Card key={part.holdId} title={t('held.title')}>
@@ -63,13 +61,12 @@ const INDENT_REM = 1;
 function QuarantineOutline({ holdId }: { holdId: string }) {
   const { t } = useTranslation();
   const [isExpanded, setExpanded] = useState(false);
-  const query = useQuery({
-    queryKey: ['mail', 'outline', holdId],
-    queryFn: () => api.queue.outline.query({ holdId }),
-    enabled: isExpanded,
-    retry: false,
-    staleTime: Number.POSITIVE_INFINITY,
-  });
+  const query = useQuery(
+    trpc.queue.outline.queryOptions(
+      { holdId },
+      { enabled: isExpanded, retry: false, staleTime: Number.POSITIVE_INFINITY },
+    ),
+  );
   return (
     <>
       <SubtleButton

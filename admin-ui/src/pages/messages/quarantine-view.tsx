@@ -3,6 +3,7 @@
 import { IconMailCheck } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { capitalised, failureText, reasonText } from '#ui/api/reasons.ts';
 import type { QuarantineRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -46,7 +47,7 @@ export function QuarantineView() {
   const order = oneOf(ORDERS, urlOrder);
   const { search, rule, from: sender, to: recipient } = filters;
   const request = { search, rule, sender, recipient, kind, order: order ?? '-heldAtMs' };
-  const pages = useCursorPages(['held', 'list', request, age], async (page) => {
+  const pages = useCursorPages([...trpc.queue.heldEverywhere.pathKey(), request, age], async (page) => {
     const beforeMs = age ? Date.now() - Number(age) * HOUR_MS : null;
     const list = await api.queue.heldEverywhere.query({ ...request, ...page, beforeMs });
     const summaryOf = await summariesOf(list.rows.map(({ holdId }) => holdId));

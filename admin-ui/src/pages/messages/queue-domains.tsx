@@ -4,6 +4,7 @@ import { IconArrowBackUp, IconPlayerPause, IconPlayerPlay, IconTrash } from '@ta
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { QueuedList } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
@@ -109,7 +110,7 @@ function CommandDialog({ command: { act, domain }, onClose }: { command: Command
       needsReason={isDestructive}
       onClose={onClose}
       onConfirm={perform}
-      invalidates={[['queue']]}
+      invalidates={[trpc.queue.queuedEverywhere]}
     >
       {act === 'giveBack' && <BounceTextField {...form.field('text')} />}
     </ReasonDialog>

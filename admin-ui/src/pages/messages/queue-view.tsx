@@ -3,6 +3,7 @@
 import { IconMailCheck, IconWorld } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { QueuedRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
@@ -53,7 +54,7 @@ export function QueueView() {
     state,
     order,
   };
-  const pages = useCursorPages(['queue', 'list', request], async (page) => {
+  const pages = useCursorPages([...trpc.queue.queuedEverywhere.pathKey(), request], async (page) => {
     const list = await api.queue.queuedEverywhere.query({ ...request, ...page });
     const summaryOf = await summariesOf(list.rows.map(({ queueId }) => queueId));
     const rows = list.rows.map((row): Row => {

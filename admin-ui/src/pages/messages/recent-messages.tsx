@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { TextLink } from '#ui/components/links.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { Table } from '#ui/components/table.tsx';
@@ -22,11 +22,12 @@ interface RecentMessagesProps {
 export function RecentMessages({ search: address, rows: limit = 10 }: RecentMessagesProps) {
   const { t } = useTranslation();
   const navigate = useNavigate();
-  const query = useQuery({
-    queryKey: ['mails', 'recent', address, limit],
-    queryFn: () => api.mails.list.query({ limit, ...(address && { address, rejected: 'include' }) }),
-    refetchInterval: REFRESH_MS,
-  });
+  const query = useQuery(
+    trpc.mails.list.queryOptions(
+      { limit, ...(address && { address, rejected: 'include' }) },
+      { refetchInterval: REFRESH_MS },
+    ),
+  );
   const { time, sender, recipient, protection, status } = messageColumns(t);
   return (
     <QueryResult query={query}>

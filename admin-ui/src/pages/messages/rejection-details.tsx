@@ -2,7 +2,7 @@
 import { DataList } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { RejectionRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { Time } from '#ui/components/format.tsx';
@@ -17,10 +17,7 @@ export const isRejectionId = (id: string): boolean => /^rejected\.[0-9a-f]{12}\.
 
 export function RejectionDetails({ id }: { id: string }) {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['mails', 'rejection', id],
-    queryFn: () => api.mails.list.query({ search: id, rejected: 'only' }),
-  });
+  const query = useQuery(trpc.mails.list.queryOptions({ search: id, rejected: 'only' }));
   return (
     <QueryResult query={query}>
       {({ rejections, silent }) =>

@@ -2,6 +2,7 @@
 import { Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { resultText } from '#ui/api/reasons.ts';
 import type { MessageTrace, Replay } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -18,7 +19,7 @@ export function ReplayCard({ mail }: { mail: MessageTrace }) {
   const can = useCan();
   const { spoolId, looks: pastReplays } = mail;
   const replay = useAction(() => api.decisions.replay.mutate({ spoolId }), {
-    invalidates: [['mail', spoolId]],
+    invalidates: [trpc.mails.get, trpc.queue.heldEverywhere],
   });
   if (!can('decisions.replay')) return null;
   return (

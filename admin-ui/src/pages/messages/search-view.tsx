@@ -4,6 +4,7 @@ import { IconLockOpen, IconMail } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { MessagePage, MessageRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
@@ -122,7 +123,7 @@ export function SearchView({ isRejectedOnly }: { isRejectedOnly: boolean }) {
       : { rejected: 'include' as const, encryption, status, server: filters.server }),
   };
   const pages = useCursorPages(
-    ['mails', 'search', request, isSorted],
+    [...trpc.mails.list.pathKey(), request, isSorted],
     async ({ after, limit, isExport }) => {
       const page = await api.mails.list.query({ ...request, before: after, limit, isExport });
       const rows = trackedMessages(page, t, isOldestFirst);

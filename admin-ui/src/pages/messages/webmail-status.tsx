@@ -4,6 +4,7 @@ import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { RecipientTrace } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
@@ -36,7 +37,7 @@ export function WebmailStatus({ spoolId, recipient, marks }: WebmailStatusProps)
     opened: dialog === name,
     onClose: () => setDialog(null),
     success: t(`${texts}.done`),
-    invalidates: [['mail']],
+    invalidates: [trpc.mails.get, trpc.queue.heldEverywhere],
   });
   return (
     <Group gap="sm">

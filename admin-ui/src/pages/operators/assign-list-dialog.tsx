@@ -4,7 +4,7 @@ import { Autocomplete, NativeSelect } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { organisationsQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { organisationName } from '#ui/components/organisation-select.tsx';
 import { useForm } from '#ui/components/use-form.ts';
@@ -20,7 +20,7 @@ export function AssignListDialog({ owner, organisations, onClose }: AssignListPr
   const { t } = useTranslation();
   const form = useForm({ list: '', organisation: owner });
   const { list, organisation } = form.values;
-  const { data } = useQuery({ queryKey: ['list-names'], queryFn: () => api.directory.lists.query() });
+  const { data } = useQuery(trpc.directory.lists.queryOptions());
   return (
     <ReasonDialog
       title={t('organisations.assignList.action')}
@@ -30,7 +30,7 @@ export function AssignListDialog({ owner, organisations, onClose }: AssignListPr
       onConfirm={(reason) =>
         api.organisations.assignList.mutate({ list, organisation: organisation || null, reason })
       }
-      invalidates={[organisationsQuery.queryKey]}
+      invalidates={[trpc.organisations.list]}
     >
       <Autocomplete
         label={t('organisations.assignList.list')}

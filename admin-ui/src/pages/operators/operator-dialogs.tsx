@@ -5,6 +5,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { OPERATOR_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { OperatorRow } from '#ui/api/types.ts';
 import { Dialog } from '#ui/components/dialog.tsx';
 import type { FieldProps } from '#ui/components/fields.tsx';
@@ -14,7 +16,7 @@ import { OrganisationSelect } from '#ui/components/organisation-select.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { RevokedTokens } from './revoked-tokens.tsx';
-import { permissionText, ROLES, rolesQuery } from './roles.ts';
+import { permissionText, ROLES } from './roles.ts';
 
 export interface OperatorChange {
   readonly kind: 'roles' | 'scope' | 'password' | 'enabled';
@@ -65,7 +67,7 @@ export function OperatorDialog({ change, onClose }: { change: OperatorChange | n
         blocked={change?.kind === 'roles' && roles.length === 0}
         onClose={onClose}
         onConfirm={perform}
-        invalidates={[['operators'], ['organisations'], ['tokens']]}
+        invalidates={[...OPERATOR_QUERIES, trpc.organisations, trpc.tokens.list]}
       >
         {change?.kind === 'roles' && <RolePicker {...form.field('roles')} />}
         {/* An operator may still be restricted to the only organisation that is left. */}
@@ -115,7 +117,7 @@ export function CreateOperatorDialog({ opened, onClose }: { opened: boolean; onC
       blocked={id === '' || roles.length === 0}
       onClose={onClose}
       onSubmit={create}
-      invalidates={[['operators'], ['organisations']]}
+      invalidates={[...OPERATOR_QUERIES, trpc.organisations]}
       renderResult={({ password }, close) => (
         <Stack>
           <InitialPassword id={id} password={password} />
@@ -163,7 +165,7 @@ const splitRoles = (names: readonly string[]) => ({
 /** Selects among the built-in and custom roles, showing each one's permissions. */
 function RolePicker({ value, onChange }: FieldProps<readonly string[]>) {
   const { t } = useTranslation();
-  const { data } = useQuery(rolesQuery);
+  const { data } = useQuery(trpc.roles.list.queryOptions());
   return (
     <Checkbox.Group label={t('operators.roles')} value={[...value]} onChange={onChange}>
       <Stack gap={8} mt={6}>

@@ -6,8 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
-import { organisationsQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { OperatorRow } from '#ui/api/types.ts';
 import { HistoryLink } from '#ui/auth/history-link.tsx';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -31,7 +30,7 @@ export function OperatorsPage() {
   const can = useCan();
   const [creating, setCreating] = useState(false);
   const [change, setChange] = useState<OperatorChange | null>(null);
-  const query = useQuery({ queryKey: ['operators'], queryFn: () => api.operators.list.query() });
+  const query = useQuery(trpc.operators.list.queryOptions());
   return (
     <>
       <PageHeader
@@ -97,7 +96,7 @@ function OperatorMenu({
   onChange(change: OperatorChange): void;
 }) {
   const { t } = useTranslation();
-  const { data: organisations = [] } = useQuery(organisationsQuery);
+  const { data: organisations = [] } = useQuery(trpc.organisations.list.queryOptions());
   return (
     <RowMenu<OperatorChange['kind']>
       label={t('operators.menu', { id: operator.id })}

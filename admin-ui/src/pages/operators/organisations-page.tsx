@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { organisationsQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DomainLink } from '#ui/components/address-link.tsx';
 import { AddButton, DangerButton, RowButton } from '#ui/components/buttons.tsx';
@@ -28,7 +28,7 @@ interface Step {
 export function OrganisationsPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery(organisationsQuery);
+  const query = useQuery(trpc.organisations.list.queryOptions());
   const [step, setStep] = useState<Step | null>(null);
   const [listOwner, setListOwner] = useState<string | null>(null);
   const domainsOfOthers = (name: string): string[] =>
@@ -144,7 +144,7 @@ function StepDialog({ action, name, domains, onClose }: Step & { domains: string
       blocked={(action === 'add' || action === 'giveDomain') && value === ''}
       onClose={onClose}
       onConfirm={confirm}
-      invalidates={[organisationsQuery.queryKey]}
+      invalidates={[trpc.organisations.list]}
     >
       {action === 'add' && (
         <TextInput

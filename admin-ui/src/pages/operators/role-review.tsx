@@ -5,7 +5,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { OPERATOR_QUERIES } from '#ui/api/queries.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
@@ -16,7 +17,7 @@ export function RoleReview() {
   const { t } = useTranslation();
   const can = useCan();
   const [confirming, setConfirming] = useState(false);
-  const { data } = useQuery({ queryKey: ['operators', 'review'], queryFn: () => api.roles.review.query() });
+  const { data } = useQuery(trpc.roles.review.queryOptions());
   if (!data || data.isConfirmed) return null;
   const kept = data.rows.filter(({ change }) => change === 'kept').length;
   return (
@@ -53,7 +54,7 @@ export function RoleReview() {
         dangerous={kept > 0}
         onClose={() => setConfirming(false)}
         onConfirm={(reason) => api.roles.confirmSplit.mutate({ reason })}
-        onDone={() => void invalidate(['operators'])}
+        onDone={() => void invalidate(...OPERATOR_QUERIES)}
       />
     </>
   );

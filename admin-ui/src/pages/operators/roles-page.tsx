@@ -6,7 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton, DangerButton, RowButton } from '#ui/components/buttons.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -14,14 +14,14 @@ import { EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { type AllRoles, type CustomRole, permissionText, ROLES, rolesQuery } from './roles.ts';
+import { type AllRoles, type CustomRole, permissionText, ROLES } from './roles.ts';
 
 const EMPTY_ROLE: CustomRole = { name: '', permissions: [], operators: [] };
 
 export function RolesPage() {
   const { t } = useTranslation();
   const canEdit = useCan()('roles.set');
-  const query = useQuery(rolesQuery);
+  const query = useQuery(trpc.roles.list.queryOptions());
   const [editing, setEditing] = useState<CustomRole | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
   const describePermissions = (role: CustomRole): string =>
@@ -68,7 +68,7 @@ export function RolesPage() {
         dangerous
         onClose={() => setRemoving(null)}
         onConfirm={(reason) => api.roles.remove.mutate({ name: removing ?? '', reason })}
-        onDone={() => void invalidate(rolesQuery.queryKey)}
+        onDone={() => void invalidate(trpc.roles.list)}
       />
     </>
   );
@@ -107,7 +107,7 @@ function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; o
       blocked={name === '' || isDuplicateName || selected.length === 0}
       onClose={onClose}
       onConfirm={(reason) => api.roles.set.mutate({ name, permissions: [...selected], reason })}
-      onDone={() => void invalidate(rolesQuery.queryKey)}
+      onDone={() => void invalidate(trpc.roles.list)}
     >
       <TextInput
         label={t('roles.name')}

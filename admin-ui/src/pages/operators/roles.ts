@@ -1,6 +1,6 @@
-/** The role query and labels that the operator pages share. */
+/** The role types and labels that the operator pages share. */
 import type { TFunction } from 'i18next';
-import { api } from '#ui/api/client.ts';
+import type { api } from '#ui/api/client.ts';
 import type { Role } from '#ui/api/types.ts';
 
 export const ROLES: readonly Role[] = [
@@ -13,9 +13,7 @@ export const ROLES: readonly Role[] = [
   'auditor',
 ];
 
-export const rolesQuery = { queryKey: ['operators', 'roles'], queryFn: () => api.roles.list.query() };
-
-export type AllRoles = Awaited<ReturnType<typeof rolesQuery.queryFn>>;
+export type AllRoles = Awaited<ReturnType<typeof api.roles.list.query>>;
 export type CustomRole = AllRoles['roles'][number];
 
 export function permissionText(name: string, t: TFunction): string {

@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { overviewQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, SubtleButton } from '#ui/components/buttons.tsx';
 import { locale } from '#ui/components/format.tsx';
@@ -18,7 +18,6 @@ import { AlertLink, alertText } from '#ui/pages/system/alerts/alert-text.tsx';
 
 type Row = Awaited<ReturnType<typeof api.checklist.list.query>>[number];
 
-const CHECKLIST_KEY = ['checklist'];
 const REFRESH_MS = 60_000;
 const ICONS = { open: IconCircle, done: IconCircleCheckFilled, dismissed: IconCircleMinus };
 
@@ -42,12 +41,12 @@ const PAGES = {
 
 export function ChecklistCard() {
   const { t } = useTranslation();
-  const { data: rows, error } = useQuery({
-    queryKey: CHECKLIST_KEY,
-    queryFn: () => api.checklist.list.query(),
-    refetchInterval: REFRESH_MS,
-    staleTime: 0, // The operator may just have completed an item on another page.
-  });
+  const { data: rows, error } = useQuery(
+    trpc.checklist.list.queryOptions(undefined, {
+      refetchInterval: REFRESH_MS,
+      staleTime: 0, // The operator may just have completed an item on another page.
+    }),
+  );
   const [isKeptOpen, setKeptOpen] = useState(false);
   if (error)
     return (
@@ -90,7 +89,7 @@ function ChecklistItem({ row: { item, state, problem }, onChange }: { row: Row; 
       onChange(); // Dismissing the last item must leave it in view, so that it can be restored.
       return (verb === 'restore' ? api.checklist.restore : api.checklist.dismiss).mutate({ item });
     },
-    { invalidates: [CHECKLIST_KEY, overviewQuery.queryKey] },
+    { invalidates: [trpc.checklist, trpc.status.overview] },
   );
   const [to, needs] = PAGES[item];
   const title = t(`checklist.item.${item}`);

@@ -2,7 +2,7 @@
 import { type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { Link, type LinkProps } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { formatDate, formatNumber } from '#ui/components/format.tsx';
 import { Figure } from '#ui/components/layout.tsx';
@@ -19,21 +19,21 @@ interface Reading {
   readonly note: string;
 }
 
-export function KeyFigures({ summary }: { summary: UseQueryResult<Summary> }) {
+export function KeyFigures({ summary }: { summary: UseQueryResult<Summary, unknown> }) {
   const { t } = useTranslation();
   const can = useCan();
-  const quarantine = useQuery({
-    queryKey: ['overview', 'quarantine'],
-    queryFn: () => api.queue.heldEverywhere.query({ limit: 1 }),
-    refetchInterval: REFRESH_MS,
-    enabled: can('queue.heldEverywhere'),
-  });
-  const queue = useQuery({
-    queryKey: ['overview', 'queue'],
-    queryFn: () => api.queue.queuedEverywhere.query({ limit: 1 }),
-    refetchInterval: REFRESH_MS,
-    enabled: can('queue.queuedEverywhere'),
-  });
+  const quarantine = useQuery(
+    trpc.queue.heldEverywhere.queryOptions(
+      { limit: 1 },
+      { refetchInterval: REFRESH_MS, enabled: can('queue.heldEverywhere') },
+    ),
+  );
+  const queue = useQuery(
+    trpc.queue.queuedEverywhere.queryOptions(
+      { limit: 1 },
+      { refetchInterval: REFRESH_MS, enabled: can('queue.queuedEverywhere') },
+    ),
+  );
   const expiring = useQuery({ ...expiringQuery, enabled: can('certificates.endings') });
   const waiting = (total: number, unreachable: readonly string[], oldestMs: number | undefined): Reading => {
     if (unreachable.length > 0)
@@ -91,7 +91,7 @@ export function KeyFigures({ summary }: { summary: UseQueryResult<Summary> }) {
 
 interface KeyFigureProps<Data> {
   readonly name: string;
-  readonly query: UseQueryResult<Data>;
+  readonly query: UseQueryResult<Data, unknown>;
   readonly link: LinkProps;
   read(data: Data): Reading;
 }

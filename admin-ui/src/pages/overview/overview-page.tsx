@@ -6,7 +6,8 @@ import { keepPreviousData, useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { overviewQuery, useInsidePort } from '#ui/api/queries.ts';
+import { useInsidePort } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { Overview } from '#ui/api/types.ts';
 import { useCan, useSession } from '#ui/auth/use-session.ts';
 import { actionProps } from '#ui/components/buttons.tsx';
@@ -34,15 +35,14 @@ export function OverviewPage() {
   const can = useCan();
   const session = useSession();
   const [range, setRange] = useState<Period>('7d');
-  const query = useQuery({ ...overviewQuery, refetchInterval: REFRESH_MS });
+  const query = useQuery(trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   const hasSummary = can('reports.summary');
-  const summary = useQuery({
-    queryKey: ['reports', 'summary', range],
-    queryFn: () => api.reports.summary.query({ range }),
-    refetchInterval: SUMMARY_REFRESH_MS,
-    placeholderData: keepPreviousData,
-    enabled: hasSummary,
-  });
+  const summary = useQuery(
+    trpc.reports.summary.queryOptions(
+      { range },
+      { refetchInterval: SUMMARY_REFRESH_MS, placeholderData: keepPreviousData, enabled: hasSummary },
+    ),
+  );
   return (
     <>
       <PageHeader

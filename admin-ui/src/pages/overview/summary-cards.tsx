@@ -1,8 +1,8 @@
 /** Overview cards that summarise another page and link to it. */
 import { Group, Text } from '@mantine/core';
-import { queryOptions, useQuery } from '@tanstack/react-query';
+import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ClusterSummary, GatewayStatus } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { formatBytes, Time } from '#ui/components/format.tsx';
@@ -54,9 +54,11 @@ export function ClusterCard({
 }
 
 /** Items that expire within a month and that the gateway does not renew itself. */
-export const expiringQuery = queryOptions({
-  queryKey: ['certificates', 'endings', 'first'],
-  queryFn: () => api.certificates.endings.query({ days: 30, pageRows: 5, routine: false, renewal: 'manual' }),
+export const expiringQuery = trpc.certificates.endings.queryOptions({
+  days: 30,
+  pageRows: 5,
+  routine: false,
+  renewal: 'manual',
 });
 
 export function ExpiringCard() {

@@ -7,6 +7,8 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { AUDIT_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { PdfPairRow, PdfStatistics } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
@@ -44,8 +46,7 @@ export function PairsTable({ address }: { address?: string }) {
         name={t('pdf.passwords')}
         placeholder={t('pdf.placeholder')}
         compact={address !== undefined}
-        queryKey={['pdf', 'pairs', address]}
-        fetchPage={(request) => api.pdf.pairs.query({ ...request, address })}
+        pageQuery={(request) => trpc.pdf.pairs.queryOptions({ ...request, address })}
         columns={columnsOf(t)}
         rowKey={(row) => `${row.sender} ${row.recipient}`}
         rowActions={(row) => <PairMenu row={row} onAction={(action) => setSelection({ row, action })} />}
@@ -93,7 +94,7 @@ function ActionDialog({ chosen: selection, onClose }: ActionDialogProps) {
       onClose={onClose}
       onConfirm={perform}
       success={t(`pdf.done.${action}`, { recipient })}
-      invalidates={[['pdf'], ['events']]}
+      invalidates={[trpc.pdf, ...AUDIT_QUERIES]}
     />
   );
 }
@@ -176,11 +177,7 @@ function RevealPasswordDialog({ row, onClose }: { row: PdfPairRow | null; onClos
   const [number, setNumber] = useState('');
   const [password, setPassword] = useState<string | null>(null);
   const { sender = '', recipient = '' } = row ?? {};
-  const query = useQuery({
-    queryKey: ['pdf', 'pair', sender, recipient],
-    queryFn: () => api.pdf.pair.query({ sender, recipient }),
-    enabled: row !== null,
-  });
+  const query = useQuery(trpc.pdf.pair.queryOptions({ sender, recipient }, { enabled: row !== null }));
   const history = query.data?.history ?? [];
   const selectedNumber = number === '' ? String(history[0]?.number ?? '') : number;
   const show = async (reason: string): Promise<void> => {
@@ -231,7 +228,7 @@ function RevealPasswordDialog({ row, onClose }: { row: PdfPairRow | null; onClos
 /** PDF mail statistics: active passwords, open invitations, locked accounts and passwords per day. */
 function PdfFigures() {
   const { t } = useTranslation();
-  const query = useQuery({ queryKey: ['pdf', 'statistics'], queryFn: () => api.pdf.statistics.query() });
+  const query = useQuery(trpc.pdf.statistics.queryOptions());
   return (
     <QueryResult query={query}>
       {(s) => (

@@ -6,6 +6,7 @@ import { Code, NativeSelect, NumberInput, Switch, TextInput } from '@mantine/cor
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { PdfPolicy } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { NumberField } from '#ui/components/fields.tsx';
@@ -14,12 +15,10 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import type { Form } from '#ui/components/use-form.ts';
 
-const KEY = ['pdf', 'policy'];
-
 export function PolicyTab() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({ queryKey: KEY, queryFn: () => api.pdf.policy.query() });
+  const query = useQuery(trpc.pdf.policy.queryOptions());
   return (
     <QueryResult query={query}>
       {({ policy: current, messengerKey }) => (
@@ -30,7 +29,7 @@ export function PolicyTab() {
           action={t('pdf.policy.save')}
           explanation={t('pdf.policy.saveText')}
           saved={t('pdf.policySaved')}
-          queryKey={KEY}
+          invalidates={[trpc.pdf.policy]}
           onSave={(policy, reason) => api.pdf.setPolicy.mutate({ policy, reason })}
         >
           {(form) => (

@@ -6,6 +6,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { previewKey, trpc } from '#ui/api/query-client.ts';
 import type { MailLanguage, PdfTemplate } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import {
@@ -33,10 +34,7 @@ function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null
   const [language, setLanguage] = useState<MailLanguage>('en');
   const effects = {
     success: t('pdf.template.saved'),
-    invalidates: [
-      ['pdf', 'templates'],
-      ['notices', 'templates'],
-    ],
+    invalidates: [trpc.pdf.templates, trpc.notices.templates],
   };
   const save = useAction(() => api.pdf.setTemplate.mutate({ domain, template: draft }), effects);
   const remove = useAction(() => api.pdf.removeTemplate.mutate({ domain }), effects);
@@ -102,7 +100,7 @@ function TemplatePreview({ domain, template, language }: TemplatePreviewProps) {
   const [sheet, setSheet] = useState<Sheet>('cover');
   const [debounced] = useDebouncedValue(template, DEBOUNCE_MS);
   const query = useQuery({
-    queryKey: ['pdf', 'preview', domain, language, sheet, debounced],
+    queryKey: previewKey(trpc.pdf.preview, domain, language, sheet, debounced),
     queryFn: () => api.pdf.preview.mutate({ domain, language, sheet, template: debounced }),
     placeholderData: keepPreviousData,
     gcTime: 0, // Each keystroke creates a new query.
@@ -146,7 +144,7 @@ export function TemplatesTab() {
   return (
     <TemplateEditor
       title={t('pdf.template.title')}
-      queryKey={['pdf', 'templates']}
+      source={trpc.pdf.templates}
       load={() => api.pdf.templates.query()}
       form={(domain, own) => <TemplateForm domain={domain} own={own} />}
     />

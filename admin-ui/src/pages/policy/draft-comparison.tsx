@@ -5,6 +5,7 @@ import { type UseQueryResult, useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { errorText } from '#ui/api/error-text.ts';
+import { previewKey, trpc } from '#ui/api/query-client.ts';
 import { resultText } from '#ui/api/reasons.ts';
 import type { DraftComparison as Comparison } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -33,7 +34,7 @@ const DEFAULT_RANGE = { count: '1000', days: '90' };
 export function useComparison(version: number, { count, days } = DEFAULT_RANGE) {
   const scope = usePolicyScope();
   return useQuery({
-    queryKey: ['draft-comparison', scope, version, count, days],
+    queryKey: previewKey(trpc.decisions.compare, scope, version, count, days),
     queryFn: () => api.decisions.compare.mutate({ ...scope, mailsMax: Number(count), days: Number(days) }),
     enabled: useCan()('decisions.compare'),
     refetchOnWindowFocus: false, // Every gateway evaluates its recent messages again.

@@ -6,6 +6,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useEffect, useId, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { previewKey, trpc } from '#ui/api/query-client.ts';
 import type { MailLanguage, NoticeKind, NoticeTemplate, PdfTemplate } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
@@ -37,7 +38,7 @@ export function NoticePreview(sample: Sample) {
   const [template] = useDebouncedValue(sample.template, DEBOUNCE_MS);
   const [branding] = useDebouncedValue(sample.branding, DEBOUNCE_MS);
   const { data, error } = useQuery({
-    queryKey: ['notices', 'preview', domain, language, kind, template, branding],
+    queryKey: previewKey(trpc.notices.preview, domain, language, kind, template, branding),
     queryFn: () => api.notices.preview.mutate({ domain, language, kind, template, branding }),
     placeholderData: keepPreviousData,
     retry: false,

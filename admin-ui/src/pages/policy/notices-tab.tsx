@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type {
   MailLanguage,
   NoticeKind,
@@ -64,10 +65,7 @@ function NoticeForm(props: NoticeFormProps) {
     });
   const effects = {
     success: t('notices.saved'),
-    invalidates: [
-      ['notices', 'templates'],
-      ['pdf', 'templates'],
-    ],
+    invalidates: [trpc.notices.templates, trpc.pdf.templates],
   };
   const save = useAction(async () => {
     if (isRebranded) await api.pdf.setTemplate.mutate({ domain, template: branding });
@@ -185,16 +183,15 @@ export function NoticesTab() {
   // This state lives here because the form is remounted after each save.
   const [kind, setKind] = useState<NoticeKind>('newMessage');
   const [selection, setSelection] = useState<{ domain: string; language: MailLanguage } | null>(null);
-  const placeholders = useQuery({
-    queryKey: ['notices', 'words'],
-    queryFn: async () => (await api.notices.templates.query()).words,
-  });
+  const placeholders = useQuery(
+    trpc.notices.templates.queryOptions(undefined, { select: ({ words }) => words }),
+  );
   return (
     <QueryResult query={placeholders}>
       {(placeholdersByKind) => (
         <TemplateEditor
           title={t('notices.title')}
-          queryKey={['notices', 'templates']}
+          source={trpc.notices.templates}
           load={loadTemplates}
           form={(domain, own, domainLanguage, inherited) => (
             <NoticeForm

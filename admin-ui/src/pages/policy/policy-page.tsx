@@ -5,8 +5,8 @@ import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
 import { VIEWED_AT } from '#ui/api/past.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { PolicyState, RuleSet } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { formatDateTime } from '#ui/components/format.tsx';
@@ -45,10 +45,9 @@ export function PolicyPage() {
   const { t } = useTranslation();
   const { organisation } = route.useSearch();
   const navigate = route.useNavigate();
-  const query = useQuery({
-    queryKey: ['policy', organisation ?? ''],
-    queryFn: () => api.policy.state.query(organisation === undefined ? undefined : { organisation }),
-  });
+  const query = useQuery(
+    trpc.policy.state.queryOptions(organisation === undefined ? undefined : { organisation }),
+  );
   const kinds = useQuery(conditionKindsQuery);
   return (
     <>

@@ -4,6 +4,8 @@ import { skipToken, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { POLICY_QUERIES } from '#ui/api/queries.ts';
+import { previewKey, trpc } from '#ui/api/query-client.ts';
 import { problemText } from '#ui/api/reasons.ts';
 import type { PolicyState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -158,7 +160,7 @@ export function DraftDialog(props: DraftDialogProps) {
           : api.policy.schedule.mutate({ ...scope, version, reason, fromMs: null })
       }
       success={t(`rules.${name}Done`)}
-      invalidates={[['policy']]}
+      invalidates={POLICY_QUERIES}
     />
   );
 }
@@ -192,7 +194,7 @@ function PublishDialog({ state, action: { name, version }, onClose }: DraftDialo
           : api.policy.schedule.mutate({ ...scope, version, reason, fromMs: fromWallTime(from) })
       }
       success={t(`rules.${name}Done`)}
-      invalidates={[['policy']]}
+      invalidates={POLICY_QUERIES}
     >
       {name === 'schedule' && (
         <TextInput
@@ -224,7 +226,7 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
   const scope = usePolicyScope();
   const [opened, setOpened] = useState(false);
   const before = useQuery({
-    queryKey: ['policy', 'before', scope, version],
+    queryKey: [...trpc.policy.before.pathKey(), scope, version],
     queryFn: () => api.policy.before.query(scope),
     enabled: opened,
   });
@@ -242,7 +244,7 @@ export function UndoButton({ state: { canUndo, version, published } }: { state: 
         onClose={() => setOpened(false)}
         onConfirm={(reason) => api.policy.undo.mutate({ ...scope, version, reason })}
         success={t('rules.undoDone')}
-        invalidates={[['policy']]}
+        invalidates={POLICY_QUERIES}
       >
         <QueryResult query={before}>
           {(ruleSet) =>
@@ -267,7 +269,7 @@ type AnalysedRuleSet = Pick<NonNullable<PolicyState['draft']>, 'book' | 'problem
 function useConfigurationCheck(book: AnalysedRuleSet['book'] | undefined) {
   const scope = usePolicyScope();
   return useQuery({
-    queryKey: ['configuration-check', scope, book],
+    queryKey: previewKey(trpc.policy.check, scope, book),
     queryFn: book ? () => api.policy.check.mutate({ ...scope, book }) : skipToken,
     // The operator may have fixed a finding on another page since the dialog was last open.
     staleTime: 0,

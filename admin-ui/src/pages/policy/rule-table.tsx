@@ -15,6 +15,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { reasonText } from '#ui/api/reasons.ts';
 import type { PolicyState, Rule } from '#ui/api/types.ts';
 import { HistoryLink } from '#ui/auth/history-link.tsx';
@@ -174,7 +175,7 @@ function useHits({ published }: PolicyState): { columns: Column<Row>[]; warning:
   const can = useCan();
   const scope = usePolicyScope();
   const { data, error, isEnabled } = useQuery({
-    queryKey: ['rule-hits', scope, published?.position],
+    queryKey: [...trpc.decisions.hits.pathKey(), scope, published?.position],
     queryFn: () => api.decisions.hits.query(scope),
     enabled: can('decisions.hits'),
     staleTime: 60_000,

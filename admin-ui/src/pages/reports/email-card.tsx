@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
 import { FormDialog } from '#ui/components/form-dialog.tsx';
@@ -14,8 +15,6 @@ import { LongText } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { splitList, useForm } from '#ui/components/use-form.ts';
 
-const RECIPIENTS_KEY = ['reports', 'recipients'];
-
 /** `month` is the one on display, if any. */
 export function EmailCard({
   month,
@@ -25,7 +24,7 @@ export function EmailCard({
   const { t } = useTranslation();
   const can = useCan();
   const [isEditing, setEditing] = useState(false);
-  const query = useQuery({ queryKey: RECIPIENTS_KEY, queryFn: () => api.reports.recipients.query() });
+  const query = useQuery(trpc.reports.recipients.queryOptions());
   const send = useAction(() => api.reports.send.mutate({ month: month?.value }), {
     success: t('reports.email.queued'),
   });
@@ -67,7 +66,7 @@ function RecipientsDialog({ to, onClose }: { to: readonly string[]; onClose(): v
       explanation={t('reports.email.explanation')}
       action={t('reports.email.save')}
       success={t('reports.email.saved')}
-      invalidates={[RECIPIENTS_KEY]}
+      invalidates={[trpc.reports.recipients]}
       validate={() => form.check({ to: malformed && t('reports.email.malformed', { address: malformed }) })}
       onSubmit={() => api.reports.setRecipients.mutate({ to: addresses })}
       {...{ form, onClose }}

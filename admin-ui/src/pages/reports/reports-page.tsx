@@ -4,7 +4,8 @@ import { IconChartBar } from '@tabler/icons-react';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import type { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SelectField } from '#ui/components/fields.tsx';
 import { formatNumber, locale } from '#ui/components/format.tsx';
@@ -52,12 +53,12 @@ export function ReportsPage() {
   const navigate = route.useNavigate();
   const by = search.by === 'internal' ? 'internal' : 'external';
   const request = { month: search.month, by, organisation: search.organisation } as const;
-  const query = useQuery({
-    queryKey: ['reports', 'monthly', request],
-    queryFn: () => api.reports.monthly.query(request),
-    placeholderData: keepPreviousData,
-    enabled: can('reports.monthly'),
-  });
+  const query = useQuery(
+    trpc.reports.monthly.queryOptions(request, {
+      placeholderData: keepPreviousData,
+      enabled: can('reports.monthly'),
+    }),
+  );
   const select = (name: keyof typeof search) => (value: string) =>
     void navigate({ search: { ...search, [name]: value || undefined }, replace: true });
   return (

@@ -3,7 +3,8 @@ import { SimpleGrid, Stack } from '@mantine/core';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import type { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { Surface } from '#ui/components/layout.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { type Period, PeriodSelect } from '#ui/components/period-select.tsx';
@@ -22,12 +23,12 @@ const aheadOfUtcMinutes = (nowMs = Date.now()): number =>
 export function TrafficCard() {
   const { t } = useTranslation();
   const [range, setRange] = useState<Period>('7d');
-  const query = useQuery({
-    queryKey: ['mails', 'flow', range],
-    queryFn: () => api.mails.flow.query({ range, aheadOfUtcMinutes: aheadOfUtcMinutes() }),
-    refetchInterval: REFRESH_MS,
-    placeholderData: keepPreviousData,
-  });
+  const query = useQuery(
+    trpc.mails.flow.queryOptions(
+      { range, aheadOfUtcMinutes: aheadOfUtcMinutes() },
+      { refetchInterval: REFRESH_MS, placeholderData: keepPreviousData },
+    ),
+  );
   return (
     <Surface title={t('traffic.title')} aside={<PeriodSelect value={range} onChange={setRange} />}>
       <QueryResult query={query}>{(flow) => <Plots flow={flow} />}</QueryResult>

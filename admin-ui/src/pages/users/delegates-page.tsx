@@ -6,6 +6,8 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { AUDIT_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { DelegateRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
@@ -19,8 +21,6 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { Hint, StatusBadge } from '#ui/components/text.tsx';
 import { fromWallTime } from '#ui/components/time-zone.ts';
 import { useForm } from '#ui/components/use-form.ts';
-
-const DELEGATES_KEY = ['deputies'];
 
 export function DelegatesPage() {
   const { t } = useTranslation();
@@ -87,11 +87,11 @@ export function DelegatesTable({ address }: { address?: string }) {
   const [ending, setEnding] = useState<string | null>(null);
   const isUser = (other: string): boolean =>
     address === undefined || other.toLowerCase() === address.toLowerCase();
-  const query = useQuery({
-    queryKey: DELEGATES_KEY,
-    queryFn: () => api.deputies.list.query(),
-    select: (rows) => rows.filter((row) => isUser(row.address) || isUser(row.deputy)),
-  });
+  const query = useQuery(
+    trpc.deputies.list.queryOptions(undefined, {
+      select: (rows) => rows.filter((row) => isUser(row.address) || isUser(row.deputy)),
+    }),
+  );
   const appoint = can('deputies.appoint') && (
     <RowButton onClick={() => setAppointing(true)}>{t('deputies.appoint')}</RowButton>
   );
@@ -131,7 +131,7 @@ export function DelegatesTable({ address }: { address?: string }) {
         action={t('deputies.end')}
         onClose={() => setEnding(null)}
         onConfirm={(reason) => api.deputies.dismiss.mutate({ address: ending ?? '', reason })}
-        invalidates={[DELEGATES_KEY, ['events']]}
+        invalidates={[trpc.deputies, ...AUDIT_QUERIES]}
       />
     </Surface>
   );
@@ -177,7 +177,7 @@ function DelegateDialog({ absent, onClose }: { absent: string; onClose(): void }
       form={form}
       onClose={onClose}
       onSubmit={appoint}
-      invalidates={[DELEGATES_KEY, ['events']]}
+      invalidates={[trpc.deputies, ...AUDIT_QUERIES]}
     >
       {field('address', 'email')}
       {field('deputy', 'email')}

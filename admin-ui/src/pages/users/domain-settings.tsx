@@ -4,8 +4,8 @@ import { NativeSelect } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { domainsQuery } from '#ui/api/queries.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { AUDIT_QUERIES, USER_QUERIES } from '#ui/api/queries.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import type { MailDomainRow } from '#ui/api/types.ts';
 import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import type { Column } from '#ui/components/list-view.ts';
@@ -53,7 +53,7 @@ export function DomainDialog({ task, onClose }: { task: DomainTask | null; onClo
       onClose={onClose}
       onConfirm={(reason) => api.people.removeDomain.mutate({ domain, reason })}
       success={t('people.withdrawn', { count: 1, address: domain })}
-      invalidates={[domainsQuery.queryKey, ['people'], ['events']]}
+      invalidates={[...USER_QUERIES, ...AUDIT_QUERIES]}
     />
   );
 }
@@ -71,7 +71,7 @@ function SettingsDialog({ row, onClose }: { row: MailDomainRow; onClose(): void 
       if (published !== null && published !== row.published)
         await api.people.setPublished.mutate({ domain, published });
     } finally {
-      await invalidate(domainsQuery.queryKey, ['events']);
+      await invalidate(trpc.people.domains, ...AUDIT_QUERIES);
     }
   }
   return (

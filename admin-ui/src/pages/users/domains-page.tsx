@@ -7,7 +7,8 @@ import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { domainsQuery } from '#ui/api/queries.ts';
+import { USER_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { domainLink } from '#ui/components/address-link.tsx';
 import { AddButton } from '#ui/components/buttons.tsx';
@@ -27,7 +28,7 @@ export function DomainsPage() {
   const navigate = useNavigate();
   const [isAdding, setAdding] = useState(false);
   const [task, setTask] = useState<DomainTask | null>(null);
-  const query = useQuery(domainsQuery);
+  const query = useQuery(trpc.people.domains.queryOptions());
   const items = [
     { action: 'edit', icon: IconPencil, shown: can('people.setRecipientCheck') },
     { action: 'remove', icon: IconTrash, shown: can('people.removeDomain'), dangerous: true },
@@ -87,7 +88,7 @@ function AddDomainDialog({ onClose }: { onClose(): void }) {
       onClose={onClose}
       onSubmit={() => api.people.addDomain.mutate({ domain, ...(organisation !== '' && { organisation }) })}
       success={t('people.added', { address: domain })}
-      invalidates={[domainsQuery.queryKey, ['organisations'], ['people']]}
+      invalidates={[trpc.organisations, ...USER_QUERIES]}
     >
       <TextInput
         label={t('list.domain')}

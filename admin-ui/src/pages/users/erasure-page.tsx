@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { ALL_QUERIES, invalidate } from '#ui/api/query-client.ts';
+import { ALL_QUERIES, invalidate, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { saveFile } from '#ui/components/files.ts';
@@ -64,12 +64,12 @@ function ErasureLookup({ address }: { address: string }) {
 
 function Erasures() {
   const { t } = useTranslation();
-  const { data: rows = [], error } = useQuery({
-    queryKey: ['erasures'],
-    queryFn: () => api.erasure.list.query(),
-    refetchInterval: ({ state }) =>
-      state.data?.some(({ position }) => position === null) ? ACTIVE_POLL_MS : false,
-  });
+  const { data: rows = [], error } = useQuery(
+    trpc.erasure.list.queryOptions(undefined, {
+      refetchInterval: ({ state }) =>
+        state.data?.some(({ position }) => position === null) ? ACTIVE_POLL_MS : false,
+    }),
+  );
   if (rows.length === 0) return <ErrorNotice error={error} />;
   return (
     <DataTable
@@ -131,7 +131,7 @@ function ErasurePreview({ preview, onDone }: PreviewProps) {
   const erase = async (reason: string): Promise<void> => {
     await api.erasure.erase.mutate({ address, confirm: address, despiteWaiting, reason });
     toast(t('erasure.done', { address }));
-    await invalidate(ALL_QUERIES); // Almost any list may have contained the erased data.
+    await invalidate(...ALL_QUERIES); // Almost any list may have contained the erased data.
   };
   return (
     <Stack gap="sm">

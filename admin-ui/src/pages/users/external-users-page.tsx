@@ -3,7 +3,7 @@
 import { IconAddressBook } from '@tabler/icons-react';
 import { getRouteApi, useNavigate } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ExternalUserRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DomainLink } from '#ui/components/address-link.tsx';
@@ -55,8 +55,7 @@ export function ExternalUsersPage() {
         name={t('externalUsers.title')}
         placeholder={t('externalUsers.placeholder')}
         initialSearch={search}
-        queryKey={['externalUsers', having]}
-        fetchPage={(request) => api.externalUsers.list.query({ ...request, having })}
+        pageQuery={(request) => trpc.externalUsers.list.queryOptions({ ...request, having })}
         columns={[
           { label: t('list.address'), value: (row) => row.address, order: 'address' },
           {

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SubtleButton } from '#ui/components/buttons.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -18,10 +19,7 @@ export function SeatsSummary() {
   const [opened, setOpened] = useState(false);
   const form = useForm({ limit: '' as number | string });
   const { limit } = form.values;
-  const { data, error } = useQuery({
-    queryKey: ['people', 'seats'],
-    queryFn: () => api.directory.seats.query(),
-  });
+  const { data, error } = useQuery(trpc.directory.seats.queryOptions());
   if (!data) return <ErrorNotice error={error} />;
   return (
     <Group gap="sm">
@@ -50,7 +48,7 @@ export function SeatsSummary() {
         onConfirm={(reason) =>
           api.directory.limitSeats.mutate({ limit: limit === '' ? null : Number(limit), reason })
         }
-        invalidates={[['people', 'seats']]}
+        invalidates={[trpc.directory.seats]}
       >
         <NumberInput
           label={t('seats.limit')}

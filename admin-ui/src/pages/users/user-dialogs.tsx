@@ -4,6 +4,7 @@ import { TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { errorText, TextError } from '#ui/api/error-text.ts';
+import { AUDIT_QUERIES, CERTIFICATE_QUERIES, USER_QUERIES } from '#ui/api/queries.ts';
 import { invalidate } from '#ui/api/query-client.ts';
 import type { UserRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -17,7 +18,7 @@ export interface UserTask {
   readonly addresses: readonly string[];
 }
 
-const AFFECTED = [['people'], ['domains'], ['certificates'], ['events']];
+const AFFECTED = [...USER_QUERIES, ...CERTIFICATE_QUERIES, ...AUDIT_QUERIES];
 
 /** What the operator may do with a user. `state` is undefined if the operator cannot read it. */
 export function useUserActions(state: UserRow['state'] | undefined): UserTask['action'][] {

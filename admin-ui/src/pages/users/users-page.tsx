@@ -6,7 +6,7 @@ import { getRouteApi, useNavigate } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { UserRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { addressLink } from '#ui/components/address-link.tsx';
@@ -84,8 +84,7 @@ export function UsersPage() {
         name={t('people.title')}
         placeholder={t('people.placeholder')}
         initialSearch={search}
-        queryKey={['people', 'search', state]}
-        fetchPage={(request) => api.people.search.query({ ...request, state })}
+        pageQuery={(request) => trpc.people.search.queryOptions({ ...request, state })}
         columns={columnsOf(t)}
         rowKey={(row) => row.address}
         onOpen={(row) => void navigate(addressLink(row.address))}

@@ -16,6 +16,8 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { AUDIT_QUERIES, WEBMAIL_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { WebmailAccountRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
@@ -31,7 +33,6 @@ import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
 import { Hint, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
-import { WEBMAIL_KEY } from './use-webmail.ts';
 
 const STATES = ['told', 'invited', 'chosen', 'closed'] as const;
 
@@ -61,8 +62,9 @@ export function AccountsTable({ address }: { address?: string }) {
         name={t('webmail.accounts')}
         placeholder={t('webmail.placeholder')}
         compact={address !== undefined}
-        queryKey={[...WEBMAIL_KEY, 'accounts', state, address]}
-        fetchPage={(request) => api.webmail.accounts.query({ ...request, state: stateFilter, address })}
+        pageQuery={(request) =>
+          trpc.webmail.accounts.queryOptions({ ...request, state: stateFilter, address })
+        }
         columns={columnsOf(t)}
         rowKey={(row) => `${row.address}/${row.suffix}`}
         rowActions={(row) => <AccountMenu row={row} onAction={(action) => setSelection({ row, action })} />}
@@ -186,10 +188,7 @@ function WebmailFigures() {
   const { t } = useTranslation();
   const shareOf = (part: number, all: number): string =>
     all === 0 ? '–' : (part / all).toLocaleString(locale(), { style: 'percent' });
-  const query = useQuery({
-    queryKey: [...WEBMAIL_KEY, 'statistics'],
-    queryFn: () => api.webmail.statistics.query(),
-  });
+  const query = useQuery(trpc.webmail.statistics.queryOptions());
   return (
     <QueryResult query={query}>
       {({ byState, items, itemsBytes, letters: messages, readWithinDay, answered: repliedTo }) => (
@@ -245,7 +244,7 @@ function PasswordDialog({ action, address, onClose }: PasswordDialogProps) {
         )}
         onClose={onClose}
         onConfirm={createPassword}
-        invalidates={[WEBMAIL_KEY, ['events']]}
+        invalidates={[...WEBMAIL_QUERIES, ...AUDIT_QUERIES]}
       >
         {action === 'reset' && (
           <Checkbox
@@ -293,7 +292,7 @@ function ChangeDialog({ action, address, onClose }: ChangeDialogProps) {
       onClose={onClose}
       onConfirm={async (reason) => address && CHANGES[action].call.mutate({ address, reason })}
       success={t(CHANGES[action].done, { address })}
-      invalidates={[WEBMAIL_KEY, ['events']]}
+      invalidates={[...WEBMAIL_QUERIES, ...AUDIT_QUERIES]}
     />
   );
 }
@@ -301,11 +300,9 @@ function ChangeDialog({ action, address, onClose }: ChangeDialogProps) {
 /** The dialog is closed while `address` is null. */
 function HistoryDialog({ address, onClose }: { address: string | null; onClose(): void }) {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: [...WEBMAIL_KEY, 'history', address],
-    queryFn: () => api.webmail.history.query({ address: address ?? '' }),
-    enabled: address !== null,
-  });
+  const query = useQuery(
+    trpc.webmail.history.queryOptions({ address: address ?? '' }, { enabled: address !== null }),
+  );
   return (
     <Dialog opened={address !== null} onClose={onClose} size="lg" title={t('webmail.historyOf', { address })}>
       <QueryResult query={query}>

@@ -5,6 +5,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { NumberField, TextField } from '#ui/components/fields.tsx';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -14,7 +16,7 @@ import { Notice } from '#ui/components/notice.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { RestartNotice, useFollowChange, useSettings } from '#ui/pages/system/settings/settings-change.tsx';
-import { useWebmailPolicy, useWebmailServers, WEBMAIL_KEY } from './use-webmail.ts';
+import { useWebmailPolicy, useWebmailServers } from './use-webmail.ts';
 
 type Status = Awaited<ReturnType<typeof api.webmail.builtIn.query>>;
 
@@ -24,11 +26,9 @@ export function BuiltInCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [isChanging, setIsChanging] = useState(false);
-  const { data: status } = useQuery({
-    queryKey: [...WEBMAIL_KEY, 'built-in'],
-    queryFn: () => api.webmail.builtIn.query(),
-    refetchInterval: POLL_MS,
-  });
+  const { data: status } = useQuery(
+    trpc.webmail.builtIn.queryOptions(undefined, { refetchInterval: POLL_MS }),
+  );
   if (!status) return null;
   const { state, address, port, behindTls, hasCertificate } = status;
   const mayChange = can('webmail.enable');
@@ -95,7 +95,7 @@ function EnableDialog({ status, onClose }: { status: Status; onClose(): void }) 
       form={form}
       onClose={onClose}
       onConfirm={enable}
-      invalidates={[WEBMAIL_KEY]}
+      invalidates={WEBMAIL_QUERIES}
     >
       {asksUrl && (
         <TextField
@@ -131,7 +131,7 @@ function DisableDialog({ onClose }: { onClose(): void }) {
       dangerous
       onClose={onClose}
       onConfirm={(reason) => api.webmail.disable.mutate({ force, reason }).then(follow)}
-      invalidates={[WEBMAIL_KEY]}
+      invalidates={WEBMAIL_QUERIES}
     >
       {isLast && hasMailboxes && <Notice tone="warn">{t('webmail.builtIn.onlyCopy')}</Notice>}
       {hasMailboxes && (

@@ -3,6 +3,7 @@
 import { Group, Stack, Switch, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
 import type { ContactSettings } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -14,7 +15,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import type { Form } from '#ui/components/use-form.ts';
-import { useContactSettings, WEBMAIL_KEY } from './use-webmail.ts';
+import { useContactSettings } from './use-webmail.ts';
 
 const LIMITS = [
   'messagesPerHour',
@@ -54,7 +55,7 @@ export function ContactTab() {
             action={t('webmail.policy.save')}
             explanation={t('contact.saveText')}
             saved={t('webmail.policy.saved')}
-            queryKey={WEBMAIL_KEY}
+            invalidates={WEBMAIL_QUERIES}
             onSave={(changed, reason) => api.contact.setSettings.mutate({ settings: changed, reason })}
           >
             {(form) => (

@@ -6,6 +6,8 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { AUDIT_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { PhoneNumberRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
@@ -20,8 +22,7 @@ import { Hint } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
 
-const NUMBERS_KEY = ['sms', 'numbers'];
-const CHANGED = [NUMBERS_KEY, ['events']];
+const CHANGED = [trpc.sms.numbers, ...AUDIT_QUERIES];
 const REJECTIONS_SHOWN = 20;
 
 interface Entry {
@@ -82,8 +83,7 @@ export function PhoneNumbersTable({ address }: { address?: string }) {
         }
         placeholder={t('webmail.placeholder')}
         compact
-        queryKey={[...NUMBERS_KEY, address]}
-        fetchPage={(request) => api.sms.numbers.query({ ...request, address })}
+        pageQuery={(request) => trpc.sms.numbers.queryOptions({ ...request, address })}
         columns={columnsOf(t)}
         rowKey={(row) => row.address}
         {...(mayChange && { rowActions: menu })}

@@ -3,13 +3,14 @@
 import { NativeSelect, Switch, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
 import type { WebmailPolicy } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { NumberField } from '#ui/components/fields.tsx';
 import { PolicyForm, PolicySection } from '#ui/components/policy-form.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { Form } from '#ui/components/use-form.ts';
-import { useWebmailPolicy, WEBMAIL_KEY } from './use-webmail.ts';
+import { useWebmailPolicy } from './use-webmail.ts';
 
 export function PolicyTab() {
   const { t } = useTranslation();
@@ -25,7 +26,7 @@ export function PolicyTab() {
           action={t('webmail.policy.save')}
           explanation={t('webmail.policy.saveText')}
           saved={t('webmail.policy.saved')}
-          queryKey={WEBMAIL_KEY}
+          invalidates={WEBMAIL_QUERIES}
           onSave={(policy, reason) => api.webmail.setPolicy.mutate({ policy, reason })}
         >
           {(form) => (

@@ -7,6 +7,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { VIEWED_AT } from '#ui/api/past.ts';
+import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
 import type { WebmailServerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton, CopyTextButton, RowButton } from '#ui/components/buttons.tsx';
@@ -20,7 +21,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText, Caption, StatusBadge } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { BuiltInCard } from './built-in-card.tsx';
-import { useWebmailPolicy, useWebmailServers, WEBMAIL_KEY } from './use-webmail.ts';
+import { useWebmailPolicy, useWebmailServers } from './use-webmail.ts';
 
 export function ServersTab() {
   const { t } = useTranslation();
@@ -78,7 +79,7 @@ export function ServersTab() {
             onClose={() => setRemoving(null)}
             onConfirm={(reason) => api.webmail.removeServer.mutate({ name: removing?.name ?? '', reason })}
             success={t('webmail.server.removed', { name: removing?.name })}
-            invalidates={[WEBMAIL_KEY]}
+            invalidates={WEBMAIL_QUERIES}
           />
         </>
       )}
@@ -190,7 +191,7 @@ function ServerDialog({ servers, onClose }: { servers: readonly WebmailServerRow
       onClose={onClose}
       onSubmit={() => api.webmail.addServer.mutate({ name, token, reason: '' })}
       success={t('webmail.server.added', { name })}
-      invalidates={[WEBMAIL_KEY]}
+      invalidates={WEBMAIL_QUERIES}
     >
       <List type="ordered" spacing="sm" size="sm" styles={{ itemWrapper: BLOCK, itemLabel: BLOCK }}>
         <List.Item>

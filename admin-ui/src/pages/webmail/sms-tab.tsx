@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { SmsState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { NumberField, SelectField, TextField } from '#ui/components/fields.tsx';
@@ -17,7 +18,6 @@ import { useAction } from '#ui/components/use-action.ts';
 import { type Form, splitList } from '#ui/components/use-form.ts';
 import { PhoneNumbersTable } from './phone-numbers.tsx';
 
-const SETTINGS_KEY = ['sms', 'settings'];
 const KINDS = ['none', 'get', 'form', 'json', 'mail'] as const;
 
 /** The form keeps the fields of both kinds of provider, so that switching loses nothing. */
@@ -73,7 +73,7 @@ function save(values: Values, reason: string): Promise<unknown> {
 export function SmsTab() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({ queryKey: SETTINGS_KEY, queryFn: () => api.sms.settings.query() });
+  const query = useQuery(trpc.sms.settings.queryOptions());
   /** Clears the secret from the form, also if nothing else has changed. */
   const [saves, setSaves] = useState(0);
   return (
@@ -89,7 +89,7 @@ export function SmsTab() {
               action={t('sms.save')}
               explanation={t('sms.saveText')}
               saved={t('sms.saved')}
-              queryKey={SETTINGS_KEY}
+              invalidates={[trpc.sms.settings]}
               onSave={(values, reason) => save(values, reason).then(() => setSaves(saves + 1))}
             >
               {(form) => (

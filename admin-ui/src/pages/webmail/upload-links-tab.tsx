@@ -6,6 +6,8 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { UploadLinkRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton, RowButton } from '#ui/components/buttons.tsx';
@@ -17,7 +19,7 @@ import { PagedTable } from '#ui/components/lists.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { BodyText, StatusBadge } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { useContactSettings, WEBMAIL_KEY } from './use-webmail.ts';
+import { useContactSettings } from './use-webmail.ts';
 
 export function UploadLinksTab() {
   const { t } = useTranslation();
@@ -35,8 +37,7 @@ export function UploadLinksTab() {
       <PagedTable
         name={t('contact.links')}
         placeholder={t('contact.search')}
-        queryKey={[...WEBMAIL_KEY, 'uploadLinks']}
-        fetchPage={(request) => api.contact.links.query(request)}
+        pageQuery={(request) => trpc.contact.links.queryOptions(request)}
         columns={columnsOf(t)}
         rowKey={(row) => row.id}
         rowActions={(row) =>
@@ -69,7 +70,7 @@ export function UploadLinksTab() {
         onClose={() => setRevoking(null)}
         onConfirm={(reason) => api.contact.revokeLink.mutate({ id: revoking?.id ?? '', reason })}
         success={t('contact.revoked')}
-        invalidates={[WEBMAIL_KEY]}
+        invalidates={WEBMAIL_QUERIES}
       />
     </>
   );
@@ -97,7 +98,7 @@ function CreateDialog({ days, onClose }: { days: number; onClose(): void }) {
       form={form}
       onClose={onClose}
       onSubmit={() => api.contact.createLink.mutate({ ...form.values, reason: '' })}
-      invalidates={[WEBMAIL_KEY]}
+      invalidates={WEBMAIL_QUERIES}
       renderResult={({ url }, close) => (
         <Stack>
           <BodyText>{t('contact.shownOnce', { address: form.values.issuedTo })}</BodyText>

@@ -3,7 +3,7 @@
 import { Button } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { RuleSet } from '#ui/api/types.ts';
 import { PanelTabs, usePanelTab } from '#ui/auth/page-tabs.tsx';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -73,16 +73,8 @@ function useMissing(): 'servers' | 'policy' | 'rule' | null {
   const servers = useWebmailServers().data;
   const policy = useWebmailPolicy().data;
   const can = useCan();
-  const rules = useQuery({
-    queryKey: ['policy', ''],
-    queryFn: () => api.policy.state.query(),
-    enabled: can('policy.state'),
-  }).data;
-  const pdf = useQuery({
-    queryKey: ['pdf', 'policy'],
-    queryFn: () => api.pdf.policy.query(),
-    enabled: can('pdf.policy'),
-  }).data;
+  const rules = useQuery(trpc.policy.state.queryOptions(undefined, { enabled: can('policy.state') })).data;
+  const pdf = useQuery(trpc.pdf.policy.queryOptions(undefined, { enabled: can('pdf.policy') })).data;
   if (servers?.length === 0) return 'servers';
   if (policy?.url === null) return 'policy';
   if (!servers || !policy || !rules?.published || !pdf) return null;

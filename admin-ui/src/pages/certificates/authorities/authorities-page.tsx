@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { AuthorityRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton } from '#ui/components/buttons.tsx';
@@ -27,7 +28,7 @@ import { CompanyRootCard, RootKeyCard } from './root-cards.tsx';
 export function AuthoritiesPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({ queryKey: ['authorities'], queryFn: () => api.authorities.list.query() });
+  const query = useQuery(trpc.authorities.list.queryOptions());
   return (
     <>
       <PageHeader
@@ -40,7 +41,7 @@ export function AuthoritiesPage() {
               {...dialogTexts(t, 'authorities.make')}
               onConfirm={(reason) => api.authorities.createIssuing.mutate({ reason })}
               success={t('authorities.make.done')}
-              invalidates={[['authorities']]}
+              invalidates={[trpc.authorities]}
             />
           )
         }

@@ -9,6 +9,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { SharedKeys } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DomainLink } from '#ui/components/address-link.tsx';
@@ -34,7 +35,7 @@ export function DomainKeysCard() {
   const { t } = useTranslation();
   const canEdit = useCan()('domainKeys.renew');
   const [step, setStep] = useState<Step | null>(null);
-  const query = useQuery({ queryKey: ['domain-keys'], queryFn: () => api.domainKeys.list.query() });
+  const query = useQuery(trpc.domainKeys.list.queryOptions());
   const confirm = async (reason: string): Promise<void> => {
     const { domain = '', action = 'retire' } = step ?? {};
     if (action === 'retire') await api.domainKeys.retire.mutate({ domain, reason });
@@ -104,7 +105,7 @@ export function DomainKeysCard() {
         dangerous={text === 'retire'}
         onClose={() => setStep(null)}
         onConfirm={confirm}
-        invalidates={[['domain-keys']]}
+        invalidates={[trpc.domainKeys]}
       />
     </Surface>
   );

@@ -2,11 +2,11 @@
 import { Select, type SelectProps } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { domainsQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 
 export function DomainSelect(props: SelectProps) {
   const { t } = useTranslation();
-  const domains = useQuery(domainsQuery).data?.map(({ domain }) => domain) ?? [];
+  const domains = useQuery(trpc.people.domains.queryOptions()).data?.map(({ domain }) => domain) ?? [];
   return (
     <Select
       label={t('profiles.for')}

@@ -5,7 +5,7 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { SelectField, TextField } from '#ui/components/fields.tsx';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -46,12 +46,9 @@ function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
   const [name, setName] = useState('');
   const [failures, setFailures] = useState<string[]>([]);
   const term = group === 'one' ? name.trim() : group;
-  const plan = useQuery({
-    queryKey: ['resident-keys', step, term],
-    queryFn: () => api.residentKeys.plan.query({ step, select: [term] }),
-    enabled: term !== '',
-    retry: false,
-  });
+  const plan = useQuery(
+    trpc.residentKeys.plan.queryOptions({ step, select: [term] }, { enabled: term !== '', retry: false }),
+  );
   const rows = plan.data ?? [];
   const ready = rows.filter(({ problem }) => problem === null).map(({ keyId }) => keyId);
 
@@ -64,7 +61,7 @@ function ImportDialog({ step, onClose }: { step: Step; onClose(): void }) {
           ...problemsOf(await mutate({ keyIds: ready.slice(start, start + BATCH_KEYS), reason }), t),
         );
     } finally {
-      await invalidate(['resident-keys']);
+      await invalidate(trpc.residentKeys);
     }
     const done = t(`residentKeys.${step}.done`, { done: ready.length - failed.length, of: rows.length });
     if (failed.length > 0) return setFailures([done, ...failed.slice(0, PROBLEMS_SHOWN)]);

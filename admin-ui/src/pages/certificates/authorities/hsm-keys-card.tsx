@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { HsmKeys } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
@@ -30,7 +31,7 @@ const OPENPGP_ALGORITHMS = {
 /** Renders nothing if no HSM is in use. */
 export function HsmKeysCard() {
   const { t } = useTranslation();
-  const query = useQuery({ queryKey: ['resident-keys'], queryFn: () => api.residentKeys.read.query() });
+  const query = useQuery(trpc.residentKeys.read.queryOptions());
   const hsm = query.data;
   if (!hsm || (!hsm.hasHsm && hsm.keys.length === 0))
     return <LoadFailure title={t('residentKeys.title')} error={query.error} />;
@@ -114,7 +115,7 @@ function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }
         action={t('residentKeys.save')}
         onClose={() => setSaving(false)}
         onConfirm={save}
-        invalidates={[['resident-keys']]}
+        invalidates={[trpc.residentKeys]}
       />
     </Stack>
   );
@@ -124,7 +125,7 @@ function KeyKindsForm({ hsm: { residence: savedKinds, keys } }: { hsm: HsmKeys }
 function TokenActions({ hasCopies }: { hasCopies: boolean }) {
   const { t } = useTranslation();
   const can = useCan();
-  const find = useAction(() => api.residentKeys.find.mutate(), { invalidates: [['resident-keys']] });
+  const find = useAction(() => api.residentKeys.find.mutate(), { invalidates: [trpc.residentKeys] });
   if (!can('residentKeys.find')) return null;
   const { data } = find;
   return (

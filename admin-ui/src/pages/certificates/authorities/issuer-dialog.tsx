@@ -5,6 +5,7 @@ import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { IssuerRow } from '#ui/api/types.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { fileAsText } from '#ui/components/files.ts';
@@ -112,7 +113,7 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       blocked={url === ''}
       onClose={onClose}
       onConfirm={async (reason) => api.issuers.set.mutate({ ...(await input()), ...policy, reason })}
-      invalidates={[['issuers']]}
+      invalidates={[trpc.issuers]}
     >
       <DomainSelect {...form.field('domain')} disabled={row !== null} />
       <TextInput

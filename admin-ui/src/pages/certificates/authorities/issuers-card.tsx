@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { IssuerOutcome, IssuerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DangerButton, RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
@@ -27,7 +28,7 @@ export function IssuersCard() {
   const [removed, setRemoved] = useState<IssuerRow | null>(null);
   const [testAddress, setTestAddress] = useState<string | null>(null);
   const [outcome, setOutcome] = useState<IssuerOutcome | null>(null);
-  const query = useQuery({ queryKey: ['issuers'], queryFn: () => api.issuers.list.query() });
+  const query = useQuery(trpc.issuers.list.queryOptions());
   const canEdit = can('issuers.set');
   const [openKey, setOpenKey] = useState<string>();
   const open = query.data?.find((row) => keyOf(row) === openKey);
@@ -99,7 +100,7 @@ export function IssuersCard() {
         onConfirm={async (reason) => {
           setOutcome(await api.issuers.request.mutate({ address: testAddress?.trim() ?? '', reason }));
         }}
-        invalidates={[['issuers']]}
+        invalidates={[trpc.issuers]}
       >
         <TextField
           type="email"
@@ -117,7 +118,7 @@ export function IssuersCard() {
         onConfirm={(reason) =>
           api.issuers.remove.mutate({ domain: removed?.domain ?? '', group: removed?.group, reason })
         }
-        invalidates={[['issuers']]}
+        invalidates={[trpc.issuers]}
       />
     </Surface>
   );

@@ -2,15 +2,13 @@
 
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import type { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { Notice } from '#ui/components/notice.tsx';
 
 export function OrderForecast(request: Parameters<typeof api.issuers.forecast.query>[0]) {
   const { t } = useTranslation();
-  const { data } = useQuery({
-    queryKey: ['issuers', 'forecast', request],
-    queryFn: () => api.issuers.forecast.query(request),
-  });
+  const { data } = useQuery(trpc.issuers.forecast.queryOptions(request));
   if (!data || (data.orders === 0 && request.reissue)) return null;
   return (
     <Notice tone={data.overLimit > 0 ? 'warn' : 'calm'}>

@@ -3,6 +3,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
 import { RowButton } from '#ui/components/buttons.tsx';
@@ -13,10 +14,7 @@ import { LoadFailure } from '#ui/components/query-result.tsx';
 export function OutstandingRevocations() {
   const { t } = useTranslation();
   const canConfirm = useCan()('issuers.confirmRevocations');
-  const { data = [], error } = useQuery({
-    queryKey: ['issuers', 'revocations'],
-    queryFn: () => api.issuers.revocations.query(),
-  });
+  const { data = [], error } = useQuery(trpc.issuers.revocations.queryOptions());
   const title = t('issuers.revocations.title');
   if (data.length === 0) return <LoadFailure title={title} error={error} />;
   const confirmButton = (rows: Readonly<typeof data>) =>
@@ -27,7 +25,7 @@ export function OutstandingRevocations() {
         onConfirm={(reason) =>
           api.issuers.confirmRevocations.mutate({ ids: rows.map(({ id }) => id), reason })
         }
-        invalidates={[['issuers']]}
+        invalidates={[trpc.issuers]}
       />
     );
   return (

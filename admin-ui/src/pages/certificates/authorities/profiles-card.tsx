@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ProfileRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
@@ -39,7 +40,7 @@ export function ProfilesCard() {
   const can = useCan();
   const [edited, setEdited] = useState<ProfileRow | null>(null);
   const [removed, setRemoved] = useState<string | null>(null);
-  const query = useQuery({ queryKey: ['profiles'], queryFn: () => api.issuance.profiles.query() });
+  const query = useQuery(trpc.issuance.profiles.queryOptions());
   const nameOf = (domain: string): string => (domain === '*' ? t('profiles.all') : domain);
   const canEdit = can('issuance.setProfile');
   return (
@@ -104,7 +105,7 @@ export function ProfilesCard() {
         dangerous
         onClose={() => setRemoved(null)}
         onConfirm={(reason) => api.issuance.removeProfile.mutate({ domain: removed ?? '', reason })}
-        invalidates={[['profiles']]}
+        invalidates={[trpc.issuance.profiles]}
       />
     </Surface>
   );
@@ -130,7 +131,7 @@ function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {
         const changed = { ...profile, organization: hasOrganization ? organization : null };
         await api.issuance.setProfile.mutate({ domain, profile: changed, reason });
       }}
-      invalidates={[['profiles']]}
+      invalidates={[trpc.issuance.profiles]}
     >
       <DomainSelect {...form.field('domain')} />
       <NumberField

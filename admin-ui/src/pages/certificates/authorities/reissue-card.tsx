@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { domainsQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { AuthorityRow, ReissueProgress } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -25,11 +25,11 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
   const can = useCan();
   const [starting, setStarting] = useState(false);
   const [step, setStep] = useState<Step | null>(null);
-  const query = useQuery({
-    queryKey: ['reissue'],
-    queryFn: () => api.issuance.reissue.query(),
-    refetchInterval: ({ state: { data } }) => (data?.state === 'running' ? ACTIVE_POLL_MS : false),
-  });
+  const query = useQuery(
+    trpc.issuance.reissue.queryOptions(undefined, {
+      refetchInterval: ({ state: { data } }) => (data?.state === 'running' ? ACTIVE_POLL_MS : false),
+    }),
+  );
   const progress = query.data ?? null;
   const isOpen = progress !== null && progress.state !== 'ended';
   const perform = async (reason: string): Promise<void> => {
@@ -67,7 +67,7 @@ export function ReissueCard({ authorities }: { authorities: readonly AuthorityRo
         dangerous={step === 'cancel'}
         onClose={() => setStep(null)}
         onConfirm={perform}
-        invalidates={[['reissue']]}
+        invalidates={[trpc.issuance.reissue, trpc.issuance.countReissue]}
       />
     </Card>
   );
@@ -125,11 +125,8 @@ function ReissueDialog({ authorities, onClose }: { authorities: readonly Authori
     perMinute: '' as number | string,
   });
   const { scope, revoke, first, perMinute, ...options } = form.values;
-  const domains = useQuery(domainsQuery);
-  const count = useQuery({
-    queryKey: ['reissue', 'count', scope],
-    queryFn: () => api.issuance.countReissue.query({ scope: scopeOf(scope) }),
-  });
+  const domains = useQuery(trpc.people.domains.queryOptions());
+  const count = useQuery(trpc.issuance.countReissue.queryOptions({ scope: scopeOf(scope) }));
   const numberOf = (value: string | number): number | null => (value === '' ? null : Number(value));
   const begin = async (reason: string): Promise<void> => {
     const plan = {
@@ -152,7 +149,7 @@ function ReissueDialog({ authorities, onClose }: { authorities: readonly Authori
       blocked={count.data === 0}
       onClose={onClose}
       onConfirm={begin}
-      invalidates={[['reissue']]}
+      invalidates={[trpc.issuance.reissue, trpc.issuance.countReissue]}
     >
       <Select
         label={t('reissue.whom')}

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { fileAsBase64, saveFile } from '#ui/components/files.ts';
 import { dialogTexts, ReasonDialog, type ReasonDialogProps } from '#ui/components/form-dialog.tsx';
@@ -77,7 +78,7 @@ export function RootKeyCard({ place: keyLocation }: { place: 'here' | 'away' }) 
         onClose={close}
         onConfirm={(request) => api.authorities.removeKey.mutate(request)}
         success={t('authorities.key.remove.done')}
-        invalidates={[['authorities']]}
+        invalidates={[trpc.authorities]}
       />
       <KeyFileDialog
         opened={step === 'lend'}
@@ -87,7 +88,7 @@ export function RootKeyCard({ place: keyLocation }: { place: 'here' | 'away' }) 
           const { untilMs } = await api.authorities.lendKey.mutate(request);
           toast(t('authorities.key.lend.done', { time: formatDateTime(untilMs) }));
         }}
-        invalidates={[['authorities']]}
+        invalidates={[trpc.authorities]}
       />
     </Surface>
   );
@@ -132,10 +133,7 @@ export function CompanyRootCard() {
   const [step, setStep] = useState<'ask' | 'install' | 'drop' | null>(null);
   const form = useForm({ file: null as File | null });
   const { file } = form.values;
-  const requests = useQuery({
-    queryKey: ['authorities', 'requests'],
-    queryFn: () => api.authorities.requests.query(),
-  });
+  const requests = useQuery(trpc.authorities.requests.queryOptions());
   const pendingRequest = requests.data?.[0];
   const close = (): void => setStep(null);
   const download = (pem: string): void =>
@@ -172,7 +170,7 @@ export function CompanyRootCard() {
         onConfirm={async (reason) => {
           download((await api.authorities.requestAuthority.mutate({ reason })).pem);
         }}
-        invalidates={[['authorities']]}
+        invalidates={[trpc.authorities]}
       />
       <ReasonDialog
         opened={step === 'install'}
@@ -186,7 +184,7 @@ export function CompanyRootCard() {
           form.setValues({ file: null });
           toast(t('authorities.make.done'));
         }}
-        invalidates={[['authorities']]}
+        invalidates={[trpc.authorities]}
       >
         <FileInput
           label={t('authorities.company.file')}
@@ -206,7 +204,7 @@ export function CompanyRootCard() {
         onConfirm={(reason) =>
           api.authorities.dropRequest.mutate({ authorityId: pendingRequest?.authorityId ?? '', reason })
         }
-        invalidates={[['authorities']]}
+        invalidates={[trpc.authorities]}
       />
     </Surface>
   );

@@ -7,7 +7,8 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import type { ImportJob } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
@@ -142,10 +143,7 @@ export function BulkImportPage() {
 /** Lists interrupted imports. Their files contain private keys and are not kept, so they must be uploaded again. */
 function UnfinishedImports() {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['imports', 'unfinished'],
-    queryFn: () => api.imports.unfinished.query(),
-  });
+  const query = useQuery(trpc.imports.unfinished.queryOptions());
   if (!query.data?.length) return <ErrorNotice error={query.error} />;
   return (
     <Notice tone="warn" title={t('importMany.unfinished')}>
@@ -308,11 +306,11 @@ function useImportJob() {
     onSettled: () => setSent(null),
   });
   const query = useQuery({
-    queryKey: ['imports', id],
+    queryKey: [...trpc.imports.state.pathKey(), id],
     queryFn: async (): Promise<ImportJob> => {
       const state = await api.imports.state.query({ id: id ?? '' });
       if (state.state === 'gone') throw new TextError('importMany.gone');
-      if (state.state === 'done') await invalidate(['certificates'], ['pdf']);
+      if (state.state === 'done') await invalidate(...CERTIFICATE_QUERIES, trpc.pdf);
       return state;
     },
     enabled: id !== null,

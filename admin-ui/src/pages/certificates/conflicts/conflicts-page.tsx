@@ -6,6 +6,7 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { CertificateRow, Conflict } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
@@ -65,8 +66,7 @@ export function ConflictsPage() {
           title={t('conflicts.list')}
           name={t('conflicts.list')}
           placeholder={t('conflicts.placeholder')}
-          queryKey={['certificates', 'conflicts']}
-          fetchPage={(request) => api.certificates.conflicts.query(request)}
+          pageQuery={(request) => trpc.certificates.conflicts.queryOptions(request)}
           columns={[
             {
               label: t('list.address'),

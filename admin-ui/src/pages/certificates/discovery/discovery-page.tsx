@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { DiscoveryState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DomainLink } from '#ui/components/address-link.tsx';
@@ -20,14 +21,13 @@ import { SidePanel } from '#ui/components/side-panel.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { splitList, useForm } from '#ui/components/use-form.ts';
-import { discoveryQuery } from '../trust-queries.ts';
 import { PublishedCard } from './published-card.tsx';
-import { DISCOVERY, Findings, keysColumn, SigningKey, StatementKeys } from './statement.tsx';
+import { Findings, keysColumn, SigningKey, StatementKeys } from './statement.tsx';
 
 export function DiscoveryPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery(discoveryQuery);
+  const query = useQuery(trpc.discovery.state.queryOptions());
   return (
     <>
       <PageHeader title={t('discovery.title')} lead={t('discovery.lead')} />
@@ -85,7 +85,7 @@ function SettingsCard({ settings }: Pick<DiscoveryState, 'settings'>) {
             button={<SecondaryButton>{t('discovery.save.action')}</SecondaryButton>}
             {...dialogTexts(t, 'discovery.save')}
             onConfirm={(reason) => api.discovery.configure.mutate({ settings: edited, reason })}
-            invalidates={[DISCOVERY]}
+            invalidates={[trpc.discovery]}
           />
         </Group>
       )}
@@ -97,7 +97,7 @@ function LookUpForm() {
   const { t } = useTranslation();
   const form = useForm({ domain: '' });
   const lookUp = useAction(() => api.discovery.lookUp.mutate({ domain: form.values.domain.trim() }), {
-    invalidates: [DISCOVERY],
+    invalidates: [trpc.discovery],
   });
   return (
     <Stack gap="xs" px="md" pb="md">
@@ -204,7 +204,7 @@ function ReviewButtons({ row: { domain, pending } }: { row: Discovered }) {
           }}
           dangerous={open.step !== 'approve'}
           onClose={() => setOpen(null)}
-          invalidates={[DISCOVERY]}
+          invalidates={[trpc.discovery]}
         >
           {open.step !== 'forget' && <SigningKey value={open.signingKey} />}
         </ReasonDialog>

@@ -4,6 +4,7 @@ import { Group, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { DiscoveryState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DomainLink } from '#ui/components/address-link.tsx';
@@ -17,7 +18,7 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { BodyText, LongText, MonoText, RowTitle } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
-import { DISCOVERY, Findings, keysColumn, SigningKey } from './statement.tsx';
+import { Findings, keysColumn, SigningKey } from './statement.tsx';
 
 type Publication = DiscoveryState['published'][number];
 type Step = 'publish' | 'replace' | 'withdraw';
@@ -112,7 +113,7 @@ function DomainActions({ domain, publication, hasKeyServer, check }: DomainActio
           onConfirm={confirm}
           onClose={() => setStep(null)}
           onDone={() => setShowsRecords(true)}
-          invalidates={[DISCOVERY]}
+          invalidates={[trpc.discovery]}
         />
       )}
       {publication && (

@@ -7,9 +7,6 @@ import type { Column } from '#ui/components/list-view.ts';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { Caption, LongText, StatusBadge } from '#ui/components/text.tsx';
 import { formatFingerprint } from '../certificate-text.ts';
-import { discoveryQuery } from '../trust-queries.ts';
-
-export const DISCOVERY = discoveryQuery.queryKey;
 
 type Statement = NonNullable<DiscoveryState['discovered'][number]['pending']>;
 

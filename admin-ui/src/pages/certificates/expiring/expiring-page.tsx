@@ -7,6 +7,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { viewedNowMs } from '#ui/api/past.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { ExpiringRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SubtleButton } from '#ui/components/buttons.tsx';
@@ -35,9 +36,8 @@ export function ExpiringPage() {
   const tableOf = (renewal: 'manual' | 'automatic') => ({
     name: t(`ending.${renewal}`),
     placeholder: t('ending.placeholder'),
-    queryKey: ['certificates', 'endings', renewal, days, whose],
-    fetchPage: (request: object) =>
-      api.certificates.endings.query({ ...request, days: Number(days), whose, renewal }),
+    pageQuery: (request: object) =>
+      trpc.certificates.endings.queryOptions({ ...request, days: Number(days), whose, renewal }),
     rowKey: ({ what, id, name, endsAtMs }: ExpiringRow) => `${what} ${id} ${name} ${endsAtMs}`,
     empty: <EmptyList icon={IconCalendarCheck} topic="ending.none" />,
   });
@@ -117,15 +117,13 @@ export function ExpiringPage() {
 const adviceOf = ({ what, isImported }: ExpiringRow): string =>
   isImported ? 'ending.extend' : `ending.what.${what}.next`;
 
-const KEY = ['certificates', 'owner-notices'];
-
 /** Turns on email notices to users whose certificate is expiring and cannot be renewed by the gateway. */
 function OwnerNotices() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({ queryKey: KEY, queryFn: () => api.certificates.ownerNotices.query() });
+  const query = useQuery(trpc.certificates.ownerNotices.queryOptions());
   const setEnabled = (wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted });
-  const choose = useAction(setEnabled, { invalidates: [KEY] });
+  const choose = useAction(setEnabled, { invalidates: [trpc.certificates.ownerNotices] });
   if (!query.data) return <ErrorNotice error={query.error} />;
   return (
     <>

@@ -2,6 +2,7 @@
 
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import type { ExpiringRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
@@ -42,7 +43,7 @@ export function RemedyButton({ row, onImport }: { row: ExpiringRow; onImport(): 
           ? api.certificates.renewKey.mutate({ id: id ?? '', reason })
           : api.certificates.createKeys.mutate({ address: name, technology: 'smime', reason })
       }
-      invalidates={[['certificates']]}
+      invalidates={CERTIFICATE_QUERIES}
     />
   );
 }

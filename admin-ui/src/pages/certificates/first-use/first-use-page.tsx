@@ -7,6 +7,8 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { viewedNowMs } from '#ui/api/past.ts';
+import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink, DomainLink } from '#ui/components/address-link.tsx';
 import { AddButton, RowButton } from '#ui/components/buttons.tsx';
@@ -32,10 +34,7 @@ export function FirstUsePage() {
   const { t } = useTranslation();
   const canChoose = useCan()('certificates.chooseFirstUse');
   const [editing, setEditing] = useState<Setting | null>(null);
-  const query = useQuery({
-    queryKey: ['certificates', 'first-use'],
-    queryFn: () => api.certificates.firstUse.query(),
-  });
+  const query = useQuery(trpc.certificates.firstUse.queryOptions());
   const nameOf = ({ domain }: Setting): string => (domain === ALL ? t('firstUse.all') : domain);
   const stateOf = ({ enabled }: Setting): string => t(enabled ? 'firstUse.on' : 'firstUse.off');
   return (
@@ -77,8 +76,7 @@ export function FirstUsePage() {
           name={t('firstUse.keys')}
           title={t('firstUse.keys')}
           placeholder={t('list.address')}
-          queryKey={['certificates', 'first-use-keys']}
-          fetchPage={(request) => api.certificates.firstUseKeys.query(request)}
+          pageQuery={(request) => trpc.certificates.firstUseKeys.queryOptions(request)}
           columns={[
             {
               label: t('list.address'),
@@ -129,7 +127,7 @@ function SettingDialog({ setting, name, onClose }: { setting: Setting; name: str
       onConfirm={(reason) =>
         api.certificates.chooseFirstUse.mutate({ domain, enabled: CHOICES[form.values.choice], reason })
       }
-      invalidates={[['certificates']]}
+      invalidates={CERTIFICATE_QUERIES}
     >
       {setting.domain === '' && (
         <TextInput

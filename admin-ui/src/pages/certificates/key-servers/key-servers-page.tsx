@@ -6,6 +6,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { FoundKey, SourceFindings } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
@@ -19,12 +20,12 @@ import { toast } from '#ui/components/toast.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
 import { EntryDetails } from '../report-list.tsx';
-import { KEY_SEARCH, SourcesForm } from './sources-form.tsx';
+import { SourcesForm } from './sources-form.tsx';
 
 export function KeyServersPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({ queryKey: KEY_SEARCH, queryFn: () => api.keySearch.state.query() });
+  const query = useQuery(trpc.keySearch.state.queryOptions());
   return (
     <>
       <PageHeader title={t('keyServers.title')} lead={t('keyServers.lead')} />

@@ -5,6 +5,7 @@ import { IconArrowUp, IconPencil, IconPlus, IconTrash, IconWorldSearch } from '@
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { KeySearchState, KeySource } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { IconButton, SecondaryButton } from '#ui/components/buttons.tsx';
@@ -22,8 +23,6 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { BodyText, Caption } from '#ui/components/text.tsx';
 import { type Form, splitList, useForm } from '#ui/components/use-form.ts';
-
-export const KEY_SEARCH = ['keySearch'];
 
 const SECOND_MS = 1000;
 
@@ -172,7 +171,7 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
         onClose={() => setSaving(false)}
         onConfirm={(reason) => api.keySearch.set.mutate({ search: edited, reason })}
         success={t('keyServers.saved')}
-        invalidates={[KEY_SEARCH]}
+        invalidates={[trpc.keySearch]}
       />
     </>
   );

@@ -2,6 +2,7 @@
 import { DataList, Select } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import type { CertificateDetail } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -73,7 +74,7 @@ function ChooseProfileButton({ capabilities }: { capabilities: Capabilities }) {
         api.certificates.chooseProfile.mutate({ address: target, profile, signForm, headers, reason })
       }
       success={t('abilities.chosen', { address: target })}
-      invalidates={[['certificates']]}
+      invalidates={CERTIFICATE_QUERIES}
     >
       <Select
         label={t('abilities.target')}

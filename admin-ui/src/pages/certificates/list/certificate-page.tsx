@@ -4,7 +4,7 @@ import { DataList, Group, List, SimpleGrid, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi, Link } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { CertificateDetail, CertificateRow, MessageRow } from '#ui/api/types.ts';
 import { HistoryLink } from '#ui/auth/history-link.tsx';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -28,10 +28,7 @@ export function CertificatePage() {
   const { t } = useTranslation();
   const { technology, fingerprint } = route.useParams();
   const id = `${technology}/${fingerprint}`;
-  const query = useQuery({
-    queryKey: ['certificates', 'one', id],
-    queryFn: () => api.certificates.get.query({ id }),
-  });
+  const query = useQuery(trpc.certificates.get.queryOptions({ id }));
   return (
     <>
       <PageHeader
@@ -196,10 +193,7 @@ interface LastUseProps {
 /** Shows when a key was last used for an address, with a link to that address's messages. */
 function LastUse({ address, technology }: LastUseProps) {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['mails', 'last-use', address],
-    queryFn: () => api.mails.list.query({ search: address, limit: SEARCHED_ROWS }),
-  });
+  const query = useQuery(trpc.mails.list.queryOptions({ search: address, limit: SEARCHED_ROWS }));
   const last = query.data?.rows.find((row) => isProtected(row, technology));
   return (
     <div>

@@ -8,6 +8,7 @@ import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { viewedNowMs } from '#ui/api/past.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { CertificateRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, RowButton } from '#ui/components/buttons.tsx';
@@ -68,8 +69,7 @@ export function CertificatesPage() {
         placeholder={t('certificates.placeholder')}
         initialSearch={search.search}
         onSearch={(value) => setInUrl('search', value)}
-        queryKey={['certificates', 'list', kind, technology]}
-        fetchPage={(request) => api.certificates.list.query({ ...request, kind, technology })}
+        pageQuery={(request) => trpc.certificates.list.queryOptions({ ...request, kind, technology })}
         isUnsettled={(row) => row.isBeingChecked === true}
         columns={certificateColumns(t)}
         rowKey={(row) => row.id}

@@ -7,6 +7,7 @@ import { Group, List, Select, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import type { CertificateDetail } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton, SubtleButton } from '#ui/components/buttons.tsx';
@@ -95,7 +96,7 @@ function ScopeDialog({ certificate: { id, kind }, edit, onClose }: ScopeDialogPr
       onClose={onClose}
       onConfirm={change}
       success={t('reach.done')}
-      invalidates={[['certificates']]}
+      invalidates={CERTIFICATE_QUERIES}
     >
       {edit.kind === 'assign' && <TextInput label={t('reach.to')} {...form.field('to')} required />}
       {edit.kind === 'tags' && (

@@ -11,6 +11,7 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { RecoverableKey } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { badgeColumn, dateColumn } from '#ui/components/columns.tsx';
@@ -65,10 +66,7 @@ export function RecoveryPage() {
 function RecoverableKeys({ address }: { address: string }) {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({
-    queryKey: ['certificates', 'recoverable', address],
-    queryFn: () => api.certificates.recoverable.query({ address }),
-  });
+  const query = useQuery(trpc.certificates.recoverable.queryOptions({ address }));
   const [overrides, setOverrides] = useState<ReadonlyMap<string, boolean>>(new Map());
   const [saving, setSaving] = useState(false);
   // A domain key decrypts everyone's mail, so it is included only if explicitly selected.

@@ -6,6 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { TimeStampServerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton, DangerButton, RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
@@ -27,7 +28,7 @@ export function TimeStampsPage() {
   const can = useCan();
   const [editing, setEditing] = useState<TimeStampServerRow | 'new' | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
-  const query = useQuery({ queryKey: ['time-stamps'], queryFn: () => api.timeStamps.servers.query() });
+  const query = useQuery(trpc.timeStamps.servers.queryOptions());
   const test = useAction((url: string) => api.timeStamps.try.mutate({ url }));
   const add = <AddButton onClick={() => setEditing('new')}>{t('timeStamps.add')}</AddButton>;
   return (
@@ -113,7 +114,7 @@ export function TimeStampsPage() {
         dangerous
         onClose={() => setRemoving(null)}
         onConfirm={(reason) => api.timeStamps.remove.mutate({ url: removing ?? '', reason })}
-        invalidates={[['time-stamps']]}
+        invalidates={[trpc.timeStamps]}
       />
     </>
   );
@@ -152,7 +153,7 @@ function TimeStampServerDialog({ server, onClose }: ServerDialogProps) {
       blocked={url.trim() === ''}
       onClose={onClose}
       onConfirm={save}
-      invalidates={[['time-stamps']]}
+      invalidates={[trpc.timeStamps]}
     >
       <TextInput
         type="url"
@@ -200,11 +201,9 @@ function LogStampsCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [selectedMinutes, setSelectedMinutes] = useState<number | null>(null);
-  const query = useQuery({
-    queryKey: ['log-stamps'],
-    queryFn: () => api.checkpointStamps.state.query(),
-    refetchInterval: REFRESH_MS,
-  });
+  const query = useQuery(
+    trpc.checkpointStamps.state.queryOptions(undefined, { refetchInterval: REFRESH_MS }),
+  );
   const currentMinutes = query.data?.everyMinutes ?? OFF;
   const formatInterval = (minutes: number): string => {
     if (minutes === OFF) return t('logStamps.off');

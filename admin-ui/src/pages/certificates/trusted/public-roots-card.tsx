@@ -5,6 +5,7 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import type { PublicRootStore, RootPurpose } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -103,7 +104,7 @@ export function PublicRootsCard({ purpose, store }: { purpose: RootPurpose; stor
                 {...dialogTexts(t, switchTopic)}
                 dangerous={enabled}
                 onConfirm={(reason) => api.publicRoots.configure.mutate({ enabled: !enabled, reason })}
-                invalidates={[['certificates']]}
+                invalidates={CERTIFICATE_QUERIES}
               />
             )}
           </Group>
@@ -180,7 +181,7 @@ function SettingsDialog({ store, onClose }: { store: PublicRootStore; onClose():
       {...dialogTexts(t, 'publicRoots.settings')}
       onClose={onClose}
       onConfirm={(reason) => api.publicRoots.configure.mutate({ additions, url: url.trim() || null, reason })}
-      invalidates={[['certificates']]}
+      invalidates={CERTIFICATE_QUERIES}
     >
       <RadioGroupField
         label={t('publicRoots.settings.additions')}

@@ -6,6 +6,8 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
+import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { RootListUpdate, RootPurpose } from '#ui/api/types.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
 import { fileAsBase64 } from '#ui/components/files.ts';
@@ -79,7 +81,7 @@ export function UpdateDialog({ purpose, canDownload, onClose }: UpdateDialogProp
       onClose={onClose}
       onConfirm={apply}
       success={t('publicRoots.update.done')}
-      invalidates={[['certificates']]}
+      invalidates={CERTIFICATE_QUERIES}
     >
       <FileInput
         label={t('publicRoots.update.file')}
@@ -115,10 +117,7 @@ export function UpdateDialog({ purpose, canDownload, onClose }: UpdateDialogProp
 export function HistoryCard({ purpose }: { purpose: RootPurpose }) {
   const { t } = useTranslation();
   const [openAt, setOpenAt] = useState<string>();
-  const { data = [], error } = useQuery({
-    queryKey: ['certificates', 'root-updates', purpose],
-    queryFn: () => api.publicRoots.history.query({ purpose }),
-  });
+  const { data = [], error } = useQuery(trpc.publicRoots.history.queryOptions({ purpose }));
   const title = t('publicRoots.history');
   if (data.length === 0) return <LoadFailure title={title} error={error} />;
   const open = data.find(({ position }) => position === openAt);

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { RootPurpose } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton } from '#ui/components/buttons.tsx';
@@ -17,7 +18,6 @@ import { Hint } from '#ui/components/text.tsx';
 import { shortName } from '../certificate-text.ts';
 import { ImportDialog } from '../import-dialog.tsx';
 import { TrustButton } from '../trust-button.tsx';
-import { privateCasQuery, publicRootsQuery, tlsRootsQuery } from '../trust-queries.ts';
 import { useMayChange } from '../use-may-change.ts';
 import { PublicRootsCard, trustColumn } from './public-roots-card.tsx';
 import { HistoryCard } from './root-updates.tsx';
@@ -28,9 +28,11 @@ export function TrustedPage() {
   const can = useCan();
   const mayChange = useMayChange()('authority');
   const [isImporting, setImporting] = useState(false);
-  const privateCas = useQuery(privateCasQuery);
+  const privateCas = useQuery(trpc.authorities.private.queryOptions());
   const [purpose, setPurpose] = useState<RootPurpose>('smime');
-  const publicRoots = useQuery(purpose === 'tls' ? tlsRootsQuery : publicRootsQuery);
+  const publicRoots = useQuery(
+    trpc.publicRoots.list.queryOptions(purpose === 'tls' ? { purpose } : undefined),
+  );
   return (
     <>
       <PageHeader

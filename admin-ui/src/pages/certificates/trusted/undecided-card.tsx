@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { UndecidedAuthority } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
@@ -16,7 +17,6 @@ import { SidePanel } from '#ui/components/side-panel.tsx';
 import { Fact, Hint } from '#ui/components/text.tsx';
 import { shortName } from '../certificate-text.ts';
 import { BulkTrustButton, Fingerprint, TrustButton } from '../trust-button.tsx';
-import { undecidedQuery } from '../trust-queries.ts';
 
 const DECISIONS = ['trusted', 'distrusted'] as const;
 
@@ -24,7 +24,7 @@ export function UndecidedCard() {
   const { t } = useTranslation();
   const canDecide = useCan()('authorities.decide');
   const [openId, setOpenId] = useState<string>();
-  const { data, error } = useQuery(undecidedQuery);
+  const { data, error } = useQuery(trpc.authorities.undecided.queryOptions());
   if (!data?.length) return <LoadFailure title={t('undecided.title')} error={error} />;
   const open = data.find(({ id }) => id === openId);
   const procedure = api.authorities.decide;

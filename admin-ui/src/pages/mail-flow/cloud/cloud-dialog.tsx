@@ -2,11 +2,11 @@
 import { Checkbox, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CLOUD_QUERIES } from '#ui/api/queries.ts';
 import type { CloudServerRow, CloudSettings } from '#ui/api/types.ts';
 import { RadioGroupField, TextField } from '#ui/components/fields.tsx';
 import { FormDialog } from '#ui/components/form-dialog.tsx';
 import { type Form, splitList, useForm } from '#ui/components/use-form.ts';
-import { CLOUD_KEY } from './cloud-step.tsx';
 
 interface CloudDialogProps {
   /** Null for a new server. */
@@ -65,7 +65,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
       action={t(server ? 'cloud.save' : 'cloud.next')}
       onClose={onClose}
       onSubmit={save}
-      invalidates={[CLOUD_KEY]}
+      invalidates={CLOUD_QUERIES}
       onDone={() => onDone(name)}
     >
       {server === null && (

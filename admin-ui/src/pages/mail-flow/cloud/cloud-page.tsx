@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { CloudServerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton } from '#ui/components/buttons.tsx';
@@ -15,14 +15,13 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { StatusBadge } from '#ui/components/text.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
-import { CLOUD_KEY } from './cloud-step.tsx';
 
 export function CloudPage() {
   const { t } = useTranslation();
   const can = useCan();
   const navigate = useNavigate();
   const [adding, setAdding] = useState(false);
-  const query = useQuery({ queryKey: CLOUD_KEY, queryFn: () => api.cloud.list.query() });
+  const query = useQuery(trpc.cloud.list.queryOptions());
   const add = can('cloud.add') && <AddButton onClick={() => setAdding(true)}>{t('cloud.add')}</AddButton>;
   const stateOf = ({ returns }: CloudServerRow): string => t(returns ? 'cloud.inUse' : 'cloud.beingSetUp');
   return (

@@ -9,6 +9,8 @@ import { getRouteApi, Navigate, useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CLOUD_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { CloudServerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
@@ -20,7 +22,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { CloudDialog } from './cloud-dialog.tsx';
-import { CLOUD_KEY, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
+import { Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
 import { BounceStep, MailInStep, MailOutStep, ReturnStep, StartStep } from './mail-flow-steps.tsx';
 import { CertificateStep, ExchangeStep, GoogleStep } from './provider-steps.tsx';
 
@@ -31,7 +33,7 @@ export function CloudServerPage() {
   const can = useCan();
   const { name } = route.useParams();
   const [changing, setChanging] = useState(false);
-  const query = useQuery({ queryKey: CLOUD_KEY, queryFn: () => api.cloud.list.query() });
+  const query = useQuery(trpc.cloud.list.queryOptions());
   const server = query.data?.find((secretUse) => secretUse.name === name);
   if (query.data && !server) return <Navigate to="/mail-flow/cloud" replace />;
   return (
@@ -56,10 +58,7 @@ export function CloudServerPage() {
 
 function Steps({ server }: { server: CloudServerRow }) {
   const { name } = server;
-  const query = useQuery({
-    queryKey: [...CLOUD_KEY, 'guide', name],
-    queryFn: () => api.cloudGuide.get.query({ name }),
-  });
+  const query = useQuery(trpc.cloudGuide.get.queryOptions({ name }));
   return (
     <QueryResult query={query}>
       {(guide) => {
@@ -108,7 +107,7 @@ function DisconnectCard({ server: { name, settings }, guide }: Omit<StepProps, '
           explanation={t('cloud.end.removeText')}
           dangerous
           onConfirm={(reason) => api.cloud.remove.mutate({ name, reason })}
-          invalidates={[CLOUD_KEY]}
+          invalidates={CLOUD_QUERIES}
           onDone={() => void navigate({ to: '/mail-flow/cloud' })}
         />
       </Group>
@@ -171,7 +170,7 @@ function SecretsCard({ server }: { server: CloudServerRow }) {
         dangerous={hasOldSecret}
         onClose={() => setUse(null)}
         onConfirm={confirm}
-        invalidates={[CLOUD_KEY]}
+        invalidates={CLOUD_QUERIES}
       />
     </Card>
   );

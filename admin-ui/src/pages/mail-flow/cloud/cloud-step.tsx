@@ -13,8 +13,6 @@ import { Card } from '#ui/components/layout.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { LongText, StatusBadge } from '#ui/components/text.tsx';
 
-export const CLOUD_KEY = ['cloud'];
-
 export interface StepProps {
   readonly number: number;
   readonly server: CloudServerRow;

@@ -8,6 +8,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CLOUD_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { TestFinding } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -18,7 +20,7 @@ import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { BodyText, LongText } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
-import { CLOUD_KEY, CloudStep, Commands, type StepProps } from './cloud-step.tsx';
+import { CloudStep, Commands, type StepProps } from './cloud-step.tsx';
 
 type TestMail = 'out' | 'in';
 
@@ -88,13 +90,17 @@ interface TestResultProps {
 
 function TestResult({ name, test, address, sinceMs, isRecorded }: TestResultProps) {
   const can = useCan();
-  const query = useQuery({
-    queryKey: ['test-mail', name, test, address, sinceMs],
-    queryFn: () => api.cloudGuide.find.query({ name, test, address, sinceMs }),
-    refetchInterval: ({ state }) => (PENDING_STATES.has(state.data?.state ?? 'nothing') ? POLL_MS : false),
-  });
+  const query = useQuery(
+    trpc.cloudGuide.find.queryOptions(
+      { name, test, address, sinceMs },
+      {
+        refetchInterval: ({ state }) =>
+          PENDING_STATES.has(state.data?.state ?? 'nothing') ? POLL_MS : false,
+      },
+    ),
+  );
   const { mutate: record, error } = useAction(() => api.cloud.checkArrival.mutate({ name }), {
-    invalidates: [CLOUD_KEY],
+    invalidates: CLOUD_QUERIES,
   });
   const state = query.data?.state ?? 'nothing';
   const isAuthenticated = test === 'out' && state !== 'nothing' && state !== 'not-proven';
@@ -163,7 +169,7 @@ function Bounce({ name, test, isReady }: { name: string; test: BounceTest; isRea
   const form = useForm({ address: '' });
   const send = useAction(
     () => api.cloud.sendBounce.mutate({ name, test, address: form.values.address.trim() }),
-    { invalidates: [CLOUD_KEY] },
+    { invalidates: CLOUD_QUERIES },
   );
   if (!can('cloud.sendBounce')) return null;
   const outcome = send.data?.taken ? 'taken' : 'refused';
@@ -214,7 +220,7 @@ export function ReturnStep({ number, server }: StepProps) {
           explanation={t(isOn ? 'cloud.return.offText' : 'cloud.return.onText')}
           dangerous={isOn}
           onConfirm={(reason) => api.cloud.switchReturn.mutate({ name, on: !isOn, reason })}
-          invalidates={[CLOUD_KEY]}
+          invalidates={CLOUD_QUERIES}
         />
       )}
     </CloudStep>

@@ -14,6 +14,7 @@ import {
 } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CLOUD_QUERIES } from '#ui/api/queries.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, CopyTextButton } from '#ui/components/buttons.tsx';
 import { fileAsText } from '#ui/components/files.ts';
@@ -21,7 +22,7 @@ import { formatDate } from '#ui/components/format.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { BodyText, Fact, Hint, LongText } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
-import { CLOUD_KEY, CloudStep, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
+import { CloudStep, Commands, ScriptButton, type StepProps } from './cloud-step.tsx';
 
 /** Configures Exchange Online with a script. Includes a request for Microsoft Support, who may have to enable a connector. */
 export function ExchangeStep({ number, server: { name }, guide }: StepProps) {
@@ -74,7 +75,7 @@ export function CertificateStep({ number, server: { name, certificate } }: StepP
   const can = useCan();
   const set = useAction(
     async (file: File) => api.cloud.setCertificate.mutate({ name, pem: await fileAsText(file) }),
-    { invalidates: [CLOUD_KEY] },
+    { invalidates: CLOUD_QUERIES },
   );
   return (
     <CloudStep

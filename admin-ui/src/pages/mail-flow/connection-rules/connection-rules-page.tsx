@@ -4,6 +4,7 @@ import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { RulesTestResult } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -20,7 +21,7 @@ import { RulesCard } from './rules-card.tsx';
 export function ConnectionRulesPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({ queryKey: ['connection-rules'], queryFn: () => api.door.state.query() }); // legacy name
+  const query = useQuery(trpc.door.state.queryOptions()); // legacy name
   return (
     <>
       <PageHeader

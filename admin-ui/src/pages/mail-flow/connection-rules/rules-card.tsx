@@ -5,7 +5,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import type { ConnectionRule, ConnectionRulesState, RulesCheck } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { ActionButton, SubtleButton } from '#ui/components/buttons.tsx';
@@ -48,7 +48,7 @@ async function saveRules(
 ): Promise<void> {
   const result = await api.door.setRules // legacy name
     .mutate({ source: JSON.stringify(rows), version, anyway: isConfirmed, reason })
-    .finally(() => invalidate(['connection-rules']));
+    .finally(() => invalidate(trpc.door.state));
   if (result.done) return toast(t('record.saved'));
   if (result.problems.length > 0) {
     const cause = result.problems.map(({ path, message }) => `${path}: ${message}`).join('\n');
@@ -173,7 +173,7 @@ function RulesDialog({ state, onClose }: { state: ConnectionRulesState; onClose(
       onConfirm={
         (reason) => api.door.setRules.mutate({ source, version: state.version, anyway: true, reason }) // legacy name
       }
-      invalidates={[['connection-rules']]}
+      invalidates={[trpc.door.state]}
     >
       <Textarea
         label={t('connectionRules.source')}

@@ -14,6 +14,7 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { DeviceRow } from '#ui/api/types.ts';
 import { Dialog } from '#ui/components/dialog.tsx';
 import { fileAsBase64, saveFile } from '#ui/components/files.ts';
@@ -97,7 +98,7 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
       staysOpen={action === 'password'}
       onClose={onClose}
       onConfirm={run}
-      invalidates={[['devices']]}
+      invalidates={[trpc.devices]}
     >
       {action === 'password' && device.passwords.length > 0 && (
         <NumberInput
@@ -188,7 +189,7 @@ export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
       blocked={name.trim() === '' || senders.trim() === '' || (byAddress && peers.trim() === '')}
       onClose={onClose}
       onConfirm={save}
-      invalidates={[['devices']]}
+      invalidates={[trpc.devices]}
     >
       <TextInput
         data-autofocus

@@ -14,7 +14,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { DeviceRow, DevicesState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton, RowButton } from '#ui/components/buttons.tsx';
@@ -38,7 +38,7 @@ export function DevicesPage() {
   const can = useCan();
   const [editing, setEditing] = useState<DeviceRow | 'new' | null>(null);
   const [pending, setPending] = useState<{ action: DeviceAction; device: DeviceRow } | null>(null);
-  const query = useQuery({ queryKey: ['devices'], queryFn: () => api.devices.list.query() });
+  const query = useQuery(trpc.devices.list.queryOptions());
   const add = can('devices.add') ? (
     <AddButton onClick={() => setEditing('new')}>{t('devices.add')}</AddButton>
   ) : undefined;

@@ -6,6 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { DkimState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, CopyTextButton, RowButton, SubtleButton } from '#ui/components/buttons.tsx';
@@ -22,7 +23,7 @@ import { useForm } from '#ui/components/use-form.ts';
 export function DkimPage() {
   const { t } = useTranslation();
   const [step, setStep] = useState<DkimStep | null>(null);
-  const query = useQuery({ queryKey: ['dkim'], queryFn: () => api.dkim.state.query() });
+  const query = useQuery(trpc.dkim.state.queryOptions());
   const confirm = async (reason: string): Promise<void> => {
     const { action = 'stop', domain = '', name = '' } = step ?? {};
     if (action === 'make') await api.dkim.make.mutate({ domain, reason });
@@ -52,7 +53,7 @@ export function DkimPage() {
         dangerous={action === 'revoke' || action === 'stop'}
         onClose={() => setStep(null)}
         onConfirm={confirm}
-        invalidates={[['dkim']]}
+        invalidates={[trpc.dkim]}
       />
     </>
   );
@@ -276,7 +277,7 @@ function MailChecksCard({ state }: { state: DkimState }) {
                 reason,
               })
             }
-            invalidates={[['dkim']]}
+            invalidates={[trpc.dkim]}
           />
         </Group>
       )}

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { PageHeader } from '#ui/components/layout.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
@@ -72,7 +72,7 @@ export function LimitsPage() {
 function IncomingLimits() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({ queryKey: ['connection-rules'], queryFn: () => api.door.state.query() }); // legacy name
+  const query = useQuery(trpc.door.state.queryOptions()); // legacy name
 
   async function save(edited: ConfigRecord, paths: readonly string[], reason: string): Promise<void> {
     if (paths.length === 0) return;
@@ -80,7 +80,7 @@ function IncomingLimits() {
     const limits = Object.fromEntries(keys.map((key) => [key, edited[key] ?? null]));
     await api.door.setLimits.mutate({ limits, reason }); // legacy name
     toast(t('record.saved'));
-    await invalidate(['connection-rules']);
+    await invalidate(trpc.door.state);
   }
 
   return (

@@ -2,6 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { PageHeader } from '#ui/components/layout.tsx';
@@ -101,12 +102,8 @@ function ScannerSettings({ state }: { state: SettingsState }) {
 function ScannerStates() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({
-    queryKey: ['scanners'],
-    queryFn: () => api.scanners.state.query(),
-    refetchInterval: REFRESH_MS,
-  });
-  const test = useAction(() => api.scanners.test.mutate(), { invalidates: [['scanners']] });
+  const query = useQuery(trpc.scanners.state.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
+  const test = useAction(() => api.scanners.test.mutate(), { invalidates: [trpc.scanners] });
   return (
     <QueryResult query={query}>
       {({ scanners, isUsed }) =>

@@ -6,6 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { reasonText } from '#ui/api/reasons.ts';
 import type { HostTls, TlsCheck, TlsResults } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -37,10 +38,7 @@ const DAYS = 7;
 export function TlsPage() {
   const { t } = useTranslation();
   const can = useCan();
-  const query = useQuery({
-    queryKey: ['tlsOut', 'statistics'],
-    queryFn: () => api.tlsOut.statistics.query({ days: DAYS }),
-  });
+  const query = useQuery(trpc.tlsOut.statistics.queryOptions({ days: DAYS }));
   return (
     <>
       <PageHeader title={t('tlsOut.title')} lead={t('tlsOut.lead')} />
@@ -121,10 +119,7 @@ const REPORTED_DAYS = 30;
 /** The TLS reports that other mail systems have sent about our servers. */
 function ReportedCard() {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['tlsOut', 'reported'],
-    queryFn: () => api.tlsOut.reported.query({ days: REPORTED_DAYS }),
-  });
+  const query = useQuery(trpc.tlsOut.reported.queryOptions({ days: REPORTED_DAYS }));
   return (
     <Surface title={t('tlsOut.reported')} flush>
       <QueryResult query={query}>

@@ -95,7 +95,7 @@ function AccountDialog({ action, account, onClose }: AccountChange & { onClose()
       explanation={t(`accounts.${action}Text`, { id })}
       onClose={onClose}
       onConfirm={perform}
-      invalidates={[ALL_QUERIES]}
+      invalidates={ALL_QUERIES}
     >
       {action === 'bind' ? (
         <TextInput

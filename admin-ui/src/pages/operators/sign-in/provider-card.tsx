@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { ALL_QUERIES } from '#ui/api/query-client.ts';
+import { ALL_QUERIES, trpc } from '#ui/api/query-client.ts';
 import type { SignInState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -15,7 +15,7 @@ import { Surface } from '#ui/components/layout.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { BodyText, Caption } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
-import { ROLES, rolesQuery } from '../roles.ts';
+import { ROLES } from '../roles.ts';
 
 type Provider = NonNullable<SignInState['provider']>;
 type RoleMappings = Provider['roles'];
@@ -57,7 +57,7 @@ export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
         dangerous
         onClose={onClose}
         onConfirm={(reason) => api.signIn.removeProvider.mutate({ reason })}
-        invalidates={[ALL_QUERIES]}
+        invalidates={ALL_QUERIES}
       />
     </Surface>
   );
@@ -109,7 +109,7 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
       action={t('provider.save')}
       onClose={onClose}
       onConfirm={save}
-      invalidates={[ALL_QUERIES]}
+      invalidates={ALL_QUERIES}
     >
       <TextInput required data-autofocus {...field('name')} />
       <TextInput required {...field('issuer')} />
@@ -142,7 +142,7 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
 /** Always shows one blank row, which becomes a mapping when typed into. Emptied rows are dropped on saving. */
 function RoleMappingFields({ value: roles, onChange }: FieldProps<RoleMappings>) {
   const { t } = useTranslation();
-  const customRoles = useQuery(rolesQuery).data?.roles ?? [];
+  const customRoles = useQuery(trpc.roles.list.queryOptions()).data?.roles ?? [];
   const choices = [
     ...ROLES.map((value) => ({ value, label: t(`role.${value}`) })),
     ...customRoles.map(({ name }) => name),

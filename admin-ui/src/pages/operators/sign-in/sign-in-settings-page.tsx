@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { ALL_QUERIES } from '#ui/api/query-client.ts';
+import { ALL_QUERIES, trpc } from '#ui/api/query-client.ts';
 import type { SignInState } from '#ui/api/types.ts';
 import { endSessions, SessionList, type SessionRow } from '#ui/auth/session-list.tsx';
 import { useCan, useSession } from '#ui/auth/use-session.ts';
@@ -25,14 +25,12 @@ import { AccountList } from './account-list.tsx';
 import { ProviderCard } from './provider-card.tsx';
 
 /**
- * Changes on this page invalidate all queries, not just this one: they can impose a requirement on the
+ * Changes on this page invalidate all queries: they can impose a requirement on the
  * operator who made them, or clear an alert.
  */
-const SIGN_IN_KEY = ['sign-in'];
-
 export function SignInSettingsPage() {
   const { t } = useTranslation();
-  const query = useQuery({ queryKey: SIGN_IN_KEY, queryFn: () => api.signIn.state.query() });
+  const query = useQuery(trpc.signIn.state.queryOptions());
   return (
     <>
       <PageHeader title={t('signInSettings.title')} lead={t('signInSettings.lead')} />
@@ -66,7 +64,7 @@ function Policy({ state: { policy, secondFactorAfterDemo } }: { state: SignInSta
         action={t('signInSettings.save')}
         explanation={t('signInSettings.saveText')}
         saved={t('signInSettings.saved')}
-        queryKey={[]}
+        invalidates={ALL_QUERIES}
         onSave={({ secondFactor, ...edited }, reason) =>
           api.signIn.setPolicy.mutate({
             ...edited,
@@ -109,10 +107,7 @@ function AllSessions() {
   const { t } = useTranslation();
   const can = useCan();
   const [ending, setEnding] = useState<readonly SessionRow[]>([]);
-  const query = useQuery({
-    queryKey: [...SIGN_IN_KEY, 'sessions'],
-    queryFn: () => api.signIn.sessions.query(),
-  });
+  const query = useQuery(trpc.signIn.sessions.queryOptions());
   const operators = [...new Set(ending.map(({ operator }) => operator))].join(', ');
   return (
     <Surface title={t('sessions.title')} flush>
@@ -126,7 +121,7 @@ function AllSessions() {
         dangerous
         onClose={() => setEnding([])}
         onConfirm={(reason) => endSessions(ending, (id) => api.signIn.endSession.mutate({ id, reason }), t)}
-        invalidates={[ALL_QUERIES]}
+        invalidates={ALL_QUERIES}
       />
     </Surface>
   );
@@ -178,7 +173,7 @@ function BreakGlassCard({ state: { breakGlass, breakGlassUses: uses } }: { state
         explanation={t(`breakGlass.${action ?? creating}Text`)}
         onClose={() => setAction(null)}
         onConfirm={perform}
-        invalidates={[ALL_QUERIES]}
+        invalidates={ALL_QUERIES}
       />
       <Dialog opened={created !== null} title={t('breakGlass.title')} onClose={() => setCreated(null)}>
         <Stack>

@@ -6,6 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { TokenRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { runForEach } from '#ui/components/bulk-action.ts';
@@ -32,7 +33,7 @@ export function TokensPage() {
   const [revoking, setRevoking] = useState<readonly TokenRow[]>([]);
   const canRevoke = can('tokens.revoke');
   const isRevocable = ({ state }: TokenRow): boolean => state !== 'expired' && state !== 'revoked';
-  const query = useQuery({ queryKey: ['tokens'], queryFn: () => api.tokens.list.query() });
+  const query = useQuery(trpc.tokens.list.queryOptions());
   const columns: Column<TokenRow>[] = [
     { label: t('tokens.name'), value: (row) => row.id },
     { label: t('tokens.maker'), value: creatorOf, filter: true },
@@ -110,7 +111,7 @@ export function TokensPage() {
             ({ id }) => api.tokens.revoke.mutate({ id, reason }),
           )
         }
-        invalidates={[['tokens']]}
+        invalidates={[trpc.tokens.list]}
       />
     </>
   );
@@ -155,7 +156,7 @@ function CreateTokenDialog({ onClose }: { onClose(): void }) {
       onSubmit={() =>
         api.tokens.make.mutate({ name, scope, days, ...(organisation !== '' && { organisation }) })
       }
-      invalidates={[['tokens']]}
+      invalidates={[trpc.tokens.list]}
       renderResult={({ id, token }) => (
         <Stack>
           <Notice tone="calm" title={t('tokens.onceTitle', { id })}>
@@ -173,10 +174,7 @@ function CreateTokenDialog({ onClose }: { onClose(): void }) {
 
 function TokenFields({ form }: { form: Form<TokenOptions> }) {
   const { t } = useTranslation();
-  const { data: scopes = [] } = useQuery({
-    queryKey: ['token-scopes'],
-    queryFn: () => api.tokens.scopes.query(),
-  });
+  const { data: scopes = [] } = useQuery(trpc.tokens.scopes.queryOptions());
   const kinds = ['read', ...(scopes.includes('metrics') ? ['metrics'] : []), 'chosen', 'all'];
   return (
     <>

@@ -5,6 +5,7 @@
 import { queryOptions, useQuery } from '@tanstack/react-query';
 import i18next, { type TFunction } from 'i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { Condition } from '#ui/api/types.ts';
 
 type KeysOfUnion<T> = T extends unknown ? keyof T : never;
@@ -18,7 +19,7 @@ const TEXTS = 'conditions';
 
 /** Registers the texts before any component sees the response. */
 export const conditionKindsQuery = queryOptions({
-  queryKey: ['condition-kinds'],
+  queryKey: trpc.policy.conditions.queryKey(),
   queryFn: async () => {
     const kinds = await api.policy.conditions.query();
     for (const [kind, { texts }] of Object.entries(kinds)) {

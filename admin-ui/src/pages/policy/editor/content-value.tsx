@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { previewKey, trpc } from '#ui/api/query-client.ts';
 import { problemText } from '#ui/api/reasons.ts';
 import { type FieldProps, NumberField, SelectField } from '#ui/components/fields.tsx';
 import { Notice } from '#ui/components/notice.tsx';
@@ -22,7 +23,7 @@ function useProblems(key: 'words' | 'patterns', entries: readonly string[] = [])
   const lists = useLists();
   const [typed] = useDebouncedValue(entries.join('\n'), CHECK_DELAY_MS);
   const { data } = useQuery({
-    queryKey: ['content-check', key, typed, lists],
+    queryKey: previewKey(trpc.policy.sourceOf, key, typed, lists),
     queryFn: () => {
       const when = { content: { [key]: typed.split('\n'), unreadable: 'hold' } };
       const rules = [{ name: key, when, passes: [{ actions: [{ do: 'nothing' }] }] }];

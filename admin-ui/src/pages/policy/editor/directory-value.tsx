@@ -3,7 +3,7 @@
 import { Autocomplete, Group, TagsInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { directoryNamesQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { type FieldProps, SelectField } from '#ui/components/fields.tsx';
 import { conditionText } from './condition-kinds.ts';
 import { useListNames } from './policy-context.ts';
@@ -25,7 +25,7 @@ export interface AttributeCondition {
 
 const ANY = '*';
 
-const useNames = () => useQuery(directoryNamesQuery).data;
+const useNames = () => useQuery(trpc.directory.names.queryOptions()).data;
 
 export function GroupValue({ value, onChange }: FieldProps<GroupCondition>) {
   const { t } = useTranslation();

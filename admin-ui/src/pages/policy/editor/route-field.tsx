@@ -1,7 +1,7 @@
 /** Chooses one of the gateway's named routes. */
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { type FieldProps, SelectField } from '#ui/components/fields.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { Hint } from '#ui/components/text.tsx';
@@ -10,10 +10,7 @@ import { usePolicyScope } from './policy-context.ts';
 export function RouteField({ value, onChange }: FieldProps<string>) {
   const { t } = useTranslation();
   const scope = usePolicyScope();
-  const { data: names, error } = useQuery({
-    queryKey: ['policy-routes', scope],
-    queryFn: () => api.policy.routes.query(scope),
-  });
+  const { data: names, error } = useQuery(trpc.policy.routes.queryOptions(scope));
   const isUnknown = value !== '' && names?.includes(value) === false;
   return (
     <>

@@ -2,7 +2,7 @@
 import { Checkbox, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import type { FieldProps } from '#ui/components/fields.tsx';
 import { Notice } from '#ui/components/notice.tsx';
@@ -15,11 +15,9 @@ export function SignInField({ value, onChange }: FieldProps<Method[] | ''>) {
   const { t } = useTranslation();
   const methods: Method[] = value || ['password'];
   const usesSms = methods.includes('sms');
-  const sms = useQuery({
-    queryKey: ['sms', 'settings'],
-    queryFn: () => api.sms.settings.query(),
-    enabled: useCan()('sms.settings') && usesSms,
-  });
+  const sms = useQuery(
+    trpc.sms.settings.queryOptions(undefined, { enabled: useCan()('sms.settings') && usesSms }),
+  );
   const change = (checked: string[]): void => {
     const chosen = METHODS.filter((method) => checked.includes(method));
     if (chosen.length > 0) onChange(chosen.join() === 'password' ? '' : chosen);

@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useRef } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { previewKey, trpc } from '#ui/api/query-client.ts';
 import { problemText } from '#ui/api/reasons.ts';
 import type { SourceProblem } from '#ui/api/types.ts';
 import { QueryResult } from '#ui/components/query-result.tsx';
@@ -13,7 +14,7 @@ import type { Draft } from './use-draft.ts';
 export function SourceTab({ saved, draft }: { saved: string; draft: Draft | null }) {
   const isGenerated = draft?.isEdited === true && draft.source === undefined;
   const generated = useQuery({
-    queryKey: ['rule-source', isGenerated && draft.ruleSet],
+    queryKey: previewKey(trpc.policy.sourceOf, isGenerated && draft.ruleSet),
     queryFn: () => api.policy.sourceOf.mutate({ book: { ...draft?.ruleSet } }),
     enabled: isGenerated,
     gcTime: 0,

@@ -3,6 +3,7 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { VIEWED_AT } from '#ui/api/past.ts';
+import { POLICY_QUERIES } from '#ui/api/queries.ts';
 import { invalidate } from '#ui/api/query-client.ts';
 import { problemText } from '#ui/api/reasons.ts';
 import type { PolicyState, Rule, RuleSet, SourceProblem } from '#ui/api/types.ts';
@@ -72,7 +73,7 @@ export function useDraft(state: PolicyState) {
     try {
       await api.policy.saveDraft.mutate({ ...scope, book, version: edits.version });
     } finally {
-      await invalidate(['policy']); // After a conflict, this loads the other operator's draft.
+      await invalidate(...POLICY_QUERIES); // After a conflict, this loads the other operator's draft.
     }
     const version = edits.version + 1;
     // Keep whatever was typed while the request was under way.

@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { overviewQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton } from '#ui/components/buttons.tsx';
 import { badgeColumn } from '#ui/components/columns.tsx';
@@ -26,11 +26,7 @@ export function AlertsPage() {
   const can = useCan();
   const [editing, setEditing] = useState<Channel | 'new' | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
-  const query = useQuery({
-    queryKey: ['alarms', 'channels'],
-    queryFn: () => api.alarms.channels.query(),
-    refetchInterval: REFRESH_MS,
-  });
+  const query = useQuery(trpc.alarms.channels.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   const add = can('alarms.setChannel') ? (
     <AddButton onClick={() => setEditing('new')}>{t('alarms.add')}</AddButton>
   ) : undefined;
@@ -63,7 +59,7 @@ export function AlertsPage() {
         dangerous
         onClose={() => setRemoving(null)}
         onConfirm={(reason) => api.alarms.removeChannel.mutate({ name: removing ?? '', reason })}
-        invalidates={[['alarms', 'channels']]}
+        invalidates={[trpc.alarms.channels]}
       />
     </>
   );
@@ -71,7 +67,7 @@ export function AlertsPage() {
 
 /** The alerts that the menu counts. */
 function ActiveAlerts() {
-  const query = useQuery({ ...overviewQuery, refetchInterval: REFRESH_MS });
+  const query = useQuery(trpc.status.overview.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   return (
     <QueryResult query={query}>
       {({ alarms }) => <AlertList alarms={alarms} onPage="/system/alarms" />}
@@ -84,11 +80,7 @@ type PastAlert = Awaited<ReturnType<typeof api.alarms.history.query>>[number];
 /** The alerts that this gateway has raised, newest first. */
 function AlertHistory() {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['alarms', 'history'],
-    queryFn: () => api.alarms.history.query(),
-    refetchInterval: REFRESH_MS,
-  });
+  const query = useQuery(trpc.alarms.history.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   const stateOf = ({ endedAtMs, severity }: PastAlert): string =>
     t(`alarms.state.${endedAtMs === null ? severity : 'ended'}`);
   const toneOf = ({ endedAtMs, severity }: PastAlert): Tone =>

@@ -4,6 +4,7 @@ import { Box, FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { IconBell } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
 import { RadioGroupField } from '#ui/components/fields.tsx';
@@ -29,7 +30,7 @@ export function ChannelTable({ channels, onEdit, onRemove }: ChannelTableProps) 
   const { t } = useTranslation();
   const can = useCan();
   const test = useAction((name: string) => api.alarms.test.mutate({ name }), {
-    invalidates: [['alarms', 'channels']],
+    invalidates: [trpc.alarms.channels],
   });
   const texts = (text: string, name: string) => ({ children: t(text), 'aria-label': `${t(text)}: ${name}` });
   const deliveryOf = ({ failure, sentAtMs }: Channel): string => {
@@ -138,7 +139,7 @@ export function ChannelDialog({ channel, existingChannels, onClose }: ChannelDia
       blocked={name === '' || isDuplicateName || (!isTargetHidden && target.trim() === '')}
       onClose={onClose}
       onConfirm={save}
-      invalidates={[['alarms', 'channels']]}
+      invalidates={[trpc.alarms.channels]}
     >
       <TextInput
         data-autofocus

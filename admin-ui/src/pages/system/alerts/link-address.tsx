@@ -4,6 +4,8 @@ import { Group } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { SETTINGS_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
 import { dialogTexts, ReasonButton } from '#ui/components/form-dialog.tsx';
@@ -16,11 +18,9 @@ const REFRESH_MS = 5_000; // A change takes effect after a restart.
 export function LinkAddress() {
   const { t } = useTranslation();
   const can = useCan();
-  const { data, error } = useQuery({
-    queryKey: ['alarms', 'page-url'],
-    queryFn: () => api.alarms.pageUrl.query(),
-    refetchInterval: REFRESH_MS,
-  });
+  const { data, error } = useQuery(
+    trpc.alarms.pageUrl.queryOptions(undefined, { refetchInterval: REFRESH_MS }),
+  );
   if (!data) return <ErrorNotice error={error} />;
   const url = location.origin;
   async function change(reason: string): Promise<void> {
@@ -39,7 +39,7 @@ export function LinkAddress() {
           button={<RowButton>{t('alarms.link.action')}</RowButton>}
           {...dialogTexts(t, 'alarms.link', { url })}
           onConfirm={change}
-          invalidates={[['settings'], ['alarms', 'page-url']]}
+          invalidates={[...SETTINGS_QUERIES, trpc.alarms.pageUrl]}
         />
       )}
     </Group>

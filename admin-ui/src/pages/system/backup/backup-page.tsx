@@ -6,6 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { ActionButton, CopyTextButton, RowButton } from '#ui/components/buttons.tsx';
 import { badgeColumn } from '#ui/components/columns.tsx';
@@ -20,14 +21,7 @@ import { QueryResult } from '#ui/components/query-result.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { BodyText, Hint, LongText, StatusBadge, type Tone } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
-import {
-  BACKUPS_KEY,
-  type BackupPlan,
-  type BackupRun,
-  BackupStatus,
-  detailOf,
-  useBackups,
-} from './backup-status.tsx';
+import { type BackupPlan, type BackupRun, BackupStatus, detailOf, useBackups } from './backup-status.tsx';
 import { hourText, PlanDialog } from './plan-dialog.tsx';
 
 export function BackupPage() {
@@ -49,7 +43,7 @@ export function BackupPage() {
       explanation={t('backup.nowText')}
       action={t('backup.begin')}
       onConfirm={(reason) => api.backups.start.mutate({ reason })}
-      invalidates={[BACKUPS_KEY]}
+      invalidates={[trpc.backups.state]}
     />
   );
   return (
@@ -203,13 +197,9 @@ function sizeColumn<Row>(label: string, value: (row: Row) => number | null): Col
 /** The files at the target. Loaded only on request, because a store may be slow and may charge per request. */
 function StoredList() {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['stored backups'],
-    queryFn: () => api.backups.stored.query(),
-    enabled: false,
-    retry: false,
-    gcTime: 0,
-  });
+  const query = useQuery(
+    trpc.backups.stored.queryOptions(undefined, { enabled: false, retry: false, gcTime: 0 }),
+  );
   const loadButton = (
     <RowButton loading={query.isFetching} onClick={() => query.refetch()}>
       {t('backup.stored.look')}

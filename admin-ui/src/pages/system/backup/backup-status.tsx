@@ -4,7 +4,8 @@ import { Progress, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import type { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { formatBytes, formatDateTime, Time } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { TextLink } from '#ui/components/links.tsx';
@@ -76,15 +77,14 @@ type BackupState = Awaited<ReturnType<typeof api.backups.state.query>>;
 export type BackupPlan = NonNullable<BackupState['plan']>;
 export type BackupRun = BackupState['runs'][number];
 
-export const BACKUPS_KEY = ['backups'];
 const ACTIVE_POLL_MS = 1000;
 const IDLE_POLL_MS = 5000; // A scheduled backup may start at any time.
 
 /** The backup status, polled more often while a backup is running. */
 export function useBackups() {
-  return useQuery({
-    queryKey: BACKUPS_KEY,
-    queryFn: () => api.backups.state.query(),
-    refetchInterval: ({ state }) => (state.data?.running ? ACTIVE_POLL_MS : IDLE_POLL_MS),
-  });
+  return useQuery(
+    trpc.backups.state.queryOptions(undefined, {
+      refetchInterval: ({ state }) => (state.data?.running ? ACTIVE_POLL_MS : IDLE_POLL_MS),
+    }),
+  );
 }

@@ -5,6 +5,7 @@ import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
 import { NumberField, RadioGroupField } from '#ui/components/fields.tsx';
 import { saveFile } from '#ui/components/files.ts';
@@ -14,7 +15,7 @@ import { Notice } from '#ui/components/notice.tsx';
 import { timeZone } from '#ui/components/time-zone.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
 import { newAgeKey } from './age-key.ts';
-import { BACKUPS_KEY, type BackupPlan } from './backup-status.tsx';
+import type { BackupPlan } from './backup-status.tsx';
 
 const HOURS = Array.from({ length: 24 }, (_, hour) => hour);
 
@@ -76,7 +77,7 @@ export function PlanDialog({ plan, onClose }: { plan: BackupPlan | null; onClose
       blocked={keys.trim() === ''}
       onClose={onClose}
       onConfirm={save}
-      invalidates={[BACKUPS_KEY]}
+      invalidates={[trpc.backups.state]}
     >
       <KeyFields form={form} />
       <TargetFields form={form} hasSecret={plan?.target.kind === 's3'} />

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -20,11 +21,7 @@ const POLL_MS = 3000; // An operator who is draining a gateway watches the count
 
 export function MachinesPage() {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['machines'],
-    queryFn: () => api.system.machines.query(),
-    refetchInterval: POLL_MS,
-  });
+  const query = useQuery(trpc.system.machines.queryOptions(undefined, { refetchInterval: POLL_MS }));
   return (
     <>
       <PageHeader title={t('machines.title')} lead={t('machines.lead')} />

@@ -8,6 +8,7 @@ import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -24,11 +25,7 @@ export function NetworkPage() {
   const { t } = useTranslation();
   const can = useCan();
   const [editing, setEditing] = useState<LinkState | 'names' | null>(null);
-  const query = useQuery({
-    queryKey: ['network'],
-    queryFn: () => api.network.view.query(),
-    refetchInterval: POLL_MS,
-  });
+  const query = useQuery(trpc.network.view.queryOptions(undefined, { refetchInterval: POLL_MS }));
   const changed = (): void => void query.refetch();
   const { readOnly, trial, last } = query.data ?? {};
   const changeButton = (what: LinkState | 'names', name: string) =>

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { badgeColumn } from '#ui/components/columns.tsx';
@@ -36,11 +37,7 @@ export function ServerCertificatesPage() {
   const { t } = useTranslation();
   const [open, setOpen] = useState<{ row: ServerRow; method: CertificateMethod } | null>(null);
   const [hasSwitchedToHttps, setHasSwitchedToHttps] = useState(false);
-  const query = useQuery({
-    queryKey: ['server-certificates'],
-    queryFn: () => api.serverCertificates.list.query(),
-    refetchInterval: POLL_MS,
-  });
+  const query = useQuery(trpc.serverCertificates.list.queryOptions(undefined, { refetchInterval: POLL_MS }));
   return (
     <>
       <PageHeader title={t('servers.title')} lead={t('servers.lead')} />

@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { SelectField } from '#ui/components/fields.tsx';
@@ -32,12 +33,7 @@ const TONES: Readonly<Record<Comparison['gateways'][number]['state'], Tone>> = {
 };
 
 export function useComparison(enabled: boolean) {
-  return useQuery({
-    queryKey: ['settings', 'compare'],
-    queryFn: () => api.settings.compare.query(),
-    refetchInterval: POLL_MS,
-    enabled,
-  });
+  return useQuery(trpc.settings.compare.queryOptions(undefined, { refetchInterval: POLL_MS, enabled }));
 }
 
 export function ClusterSettingsCard() {
@@ -95,10 +91,7 @@ function ShareDialog({ onClose }: { onClose(): void }) {
   const form = useForm<{ target: (typeof TARGETS)[number] }>({ target: 'file' });
   const { target } = form.values;
   const differing = target === 'file' ? undefined : target;
-  const plan = useQuery({
-    queryKey: ['settings', 'share', target],
-    queryFn: () => api.settings.sharePlan.query({ differing }),
-  });
+  const plan = useQuery(trpc.settings.sharePlan.queryOptions({ differing }));
 
   async function share(reason: string): Promise<void> {
     const { outcome } = await api.settings.share.mutate({ differing, reason });

@@ -2,6 +2,7 @@
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
+import { SETTINGS_QUERIES } from '#ui/api/queries.ts';
 import { invalidate } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { ButtonLink } from '#ui/components/links.tsx';
@@ -44,7 +45,7 @@ export function useSettingsForm(state: SettingsState) {
       const outcome = await api.settings.changeNetwork
         .mutate({ entries, version: state.version, reason })
         .catch((error: unknown) => {
-          void invalidate(['settings']);
+          void invalidate(...SETTINGS_QUERIES);
           throw error;
         });
       if (outcome.kind === 'put-back') throw new TextError('record.rolledBack', { cause: outcome.problem });

@@ -4,8 +4,9 @@ import { SimpleGrid, Stack } from '@mantine/core';
 import { useQuery, useQueryClient } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
-import { invalidate } from '#ui/api/query-client.ts';
+import type { api } from '#ui/api/client.ts';
+import { SETTINGS_QUERIES } from '#ui/api/queries.ts';
+import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { formatDateTime } from '#ui/components/format.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
@@ -79,16 +80,15 @@ export function SettingsDifference({ entries }: DifferenceProps) {
 export type SettingsState = Awaited<ReturnType<typeof api.settings.state.query>>;
 export type SettingsEntry = SettingsState['entries'][number];
 
-const SETTINGS_KEY = ['settings'];
 const POLL_MS = 1_000;
 
 /** This gateway's settings, polled during the restart that follows a change. */
 export function useSettings() {
-  return useQuery({
-    queryKey: SETTINGS_KEY,
-    queryFn: () => api.settings.state.query(),
-    refetchInterval: ({ state }) => (state.data?.isRestarting || state.error ? POLL_MS : false),
-  });
+  return useQuery(
+    trpc.settings.state.queryOptions(undefined, {
+      refetchInterval: ({ state }) => (state.data?.isRestarting || state.error ? POLL_MS : false),
+    }),
+  );
 }
 
 /** Call after a change. The restart is inferred from the response, because the process may be gone before the next poll. */
@@ -96,8 +96,11 @@ export function useFollowChange(): (outcome: { kind: string } | undefined) => Pr
   const client = useQueryClient();
   return (outcome) => {
     if (outcome?.kind === 'restarting')
-      client.setQueryData<SettingsState>(SETTINGS_KEY, (state) => state && { ...state, isRestarting: true });
-    return invalidate(SETTINGS_KEY);
+      client.setQueryData(
+        trpc.settings.state.queryKey(),
+        (state) => state && { ...state, isRestarting: true },
+      );
+    return invalidate(...SETTINGS_QUERIES);
   };
 }
 

@@ -5,7 +5,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
 import { Dialog } from '#ui/components/dialog.tsx';
@@ -38,11 +38,8 @@ export function SettingsPage() {
 function useColumns({ pending, isMember }: SettingsState): Column<SettingsEntry>[] {
   const { t } = useTranslation();
   const scopeName = useScopeName();
-  const limits = useQuery({
-    queryKey: ['connection-rules'],
-    queryFn: () => api.door.state.query(), // legacy name
-    enabled: useCan()('door.state'),
-  }).data?.limits;
+  const limits = useQuery(trpc.door.state.queryOptions(undefined, { enabled: useCan()('door.state') })).data
+    ?.limits;
   const valueOfEntry = ({ name, json }: SettingsEntry): string =>
     formatSetting(t, name, JSON.parse(json || 'null'));
   const noteOf = ({ name, shared, source }: SettingsEntry): string => {

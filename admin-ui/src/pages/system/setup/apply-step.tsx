@@ -82,7 +82,7 @@ export function ApplyStep({ state, onNext }: StepProps) {
     isLeavingDemo = false;
     reset();
     // Refetch everything, because leaving demo mode changes even the menu.
-    void invalidate(ALL_QUERIES).then(() => hasWorked && onNext());
+    void invalidate(...ALL_QUERIES).then(() => hasWorked && onNext());
   }, [outcome, hasWorked, reset, onNext]);
   const hasReturned = apply.isIdle && !state.tryOut;
   useEffect(() => {

@@ -3,6 +3,7 @@ import { Button, Group, Stack } from '@mantine/core';
 import { useRef } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { StackForm } from '#ui/components/forms.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
@@ -11,7 +12,7 @@ import { type Form, useForm } from '#ui/components/use-form.ts';
 import { Findings } from './findings.tsx';
 import { type Field, fieldsAtFault, type Question, type StepValues } from './question.ts';
 import { QuestionField } from './question-field.tsx';
-import { SETUP_KEY, type StepProps } from './use-setup.ts';
+import type { StepProps } from './use-setup.ts';
 
 export function QuestionStep({ question, state, onNext }: StepProps & { question: Question }) {
   const { t } = useTranslation();
@@ -31,7 +32,7 @@ export function QuestionStep({ question, state, onNext }: StepProps & { question
     { onError },
   );
   const save = useAction(() => api.setup.answer.mutate({ answers }), {
-    invalidates: [SETUP_KEY],
+    invalidates: [trpc.setup],
     onSuccess: onNext,
     onError,
   });

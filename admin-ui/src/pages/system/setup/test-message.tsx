@@ -13,6 +13,7 @@ import { StageProgress } from '#ui/pages/messages/timeline-card.tsx';
 import { Findings } from './findings.tsx';
 import type { SetupState } from './use-setup.ts';
 import '#ui/pages/messages/messages.css';
+import { trpc } from '#ui/api/query-client.ts';
 import { StackForm } from '#ui/components/forms.tsx';
 import { ButtonLink, TextLink } from '#ui/components/links.tsx';
 import { useForm } from '#ui/components/use-form.ts';
@@ -42,7 +43,7 @@ interface TestTraceProps {
 function TestTrace({ from, to, sinceMs, tryOut }: TestTraceProps) {
   const { t } = useTranslation();
   const { data: mail, error } = useQuery({
-    queryKey: ['test-mail', from, to, sinceMs],
+    queryKey: [...trpc.mails.get.pathKey(), from, to, sinceMs],
     async queryFn() {
       const [row] = (await api.mails.list.query({ from, to, sinceMs, limit: 1 })).rows;
       return row ? (await api.mails.get.query({ spoolId: row.spoolId })).mail : null;

@@ -5,7 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { Navigate, useMatch, useParams } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { LocatedName, UserRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink, DomainLink } from '#ui/components/address-link.tsx';
@@ -44,11 +44,7 @@ function AddressDetails({ name: address, domain, isOurs }: LocatedName) {
   const can = useCan();
   const [task, setTask] = useState<UserTask | null>(null);
   const showsProfile = isOurs && can('people.get');
-  const user = useQuery({
-    queryKey: ['people', 'get', address],
-    queryFn: () => api.people.get.query({ address }),
-    enabled: showsProfile,
-  });
+  const user = useQuery(trpc.people.get.queryOptions({ address }, { enabled: showsProfile }));
   const actions = useUserActions(user.data?.state).filter(() => isOurs);
   // The certificates of external users are shared by all organisations, and hidden from operators of only one.
   const showsKeys = can('certificates.of') && (isOurs || can('certificates.conflicts'));

@@ -2,7 +2,7 @@
 import { DataList, List, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { UserSource, UserView } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { Time } from '#ui/components/format.tsx';
@@ -15,10 +15,7 @@ import { describeCondition } from '#ui/pages/policy/editor/describe-rule.ts';
 
 export function DirectoryFacts({ address }: { address: string }) {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['directory', 'person', address],
-    queryFn: () => api.directory.person.query({ address }),
-  });
+  const query = useQuery(trpc.directory.person.queryOptions({ address }));
   return (
     <Surface title={t('person.known')}>
       <QueryResult query={query}>{(person) => <UserDetails person={person} />}</QueryResult>

@@ -4,6 +4,7 @@ import { DataList } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { RouteExplanation } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { ActionButton } from '#ui/components/buttons.tsx';
@@ -18,15 +19,8 @@ import { CheckResult } from '#ui/pages/mail-flow/tls/tls-page.tsx';
 export function DomainDelivery({ domain, isOurs }: { domain: string; isOurs: boolean }) {
   const { t } = useTranslation();
   const can = useCan();
-  const route = useQuery({
-    queryKey: ['settings', 'route', domain],
-    queryFn: () => api.queue.explainRoute.query({ address: `postmaster@${domain}` }),
-  });
-  const cloud = useQuery({
-    queryKey: ['cloud', 'list'],
-    queryFn: () => api.cloud.list.query(),
-    enabled: can('cloud.list'),
-  });
+  const route = useQuery(trpc.queue.explainRoute.queryOptions({ address: `postmaster@${domain}` }));
+  const cloud = useQuery(trpc.cloud.list.queryOptions(undefined, { enabled: can('cloud.list') }));
   const server = cloud.data?.find(({ settings }) =>
     isOurs ? settings.domains.includes(domain) : settings.wayOut === 'tenant',
   );

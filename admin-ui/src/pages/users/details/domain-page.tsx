@@ -5,8 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
-import { domainsQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { LocatedName } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -80,10 +79,11 @@ function Settings({ domain }: { domain: string }) {
   const { t } = useTranslation();
   const can = useCan();
   const [task, setTask] = useState<DomainTask | null>(null);
-  const query = useQuery({
-    ...domainsQuery,
-    select: (rows) => rows.find((row) => row.domain === domain) ?? null,
-  });
+  const query = useQuery(
+    trpc.people.domains.queryOptions(undefined, {
+      select: (rows) => rows.find((row) => row.domain === domain) ?? null,
+    }),
+  );
   return (
     <Card title={t('domains.settings')}>
       <QueryResult query={query}>
@@ -120,11 +120,11 @@ function Settings({ domain }: { domain: string }) {
 
 function Dkim({ domain }: { domain: string }) {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['dkim'],
-    queryFn: () => api.dkim.state.query(),
-    select: ({ domains }) => domains.find((row) => row.domain === domain)?.keys ?? [],
-  });
+  const query = useQuery(
+    trpc.dkim.state.queryOptions(undefined, {
+      select: ({ domains }) => domains.find((row) => row.domain === domain)?.keys ?? [],
+    }),
+  );
   const link = (
     <TextLink size="sm" to="/mail-flow/dkim">
       {t('dkim.title')}
@@ -151,11 +151,11 @@ function Dkim({ domain }: { domain: string }) {
 /** The keys that a partner's gateway has published. */
 function DiscoveredKeys({ domain }: { domain: string }) {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['discovery'],
-    queryFn: () => api.discovery.state.query(),
-    select: ({ discovered }) => discovered.find((row) => row.domain === domain) ?? null,
-  });
+  const query = useQuery(
+    trpc.discovery.state.queryOptions(undefined, {
+      select: ({ discovered }) => discovered.find((row) => row.domain === domain) ?? null,
+    }),
+  );
   const link = (
     <TextLink size="sm" to="/certificates/discovery">
       {t('nav.page.discovery')}

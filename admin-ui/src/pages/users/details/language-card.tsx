@@ -3,6 +3,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { AUDIT_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SelectField } from '#ui/components/fields.tsx';
 import { Card } from '#ui/components/layout.tsx';
@@ -16,17 +18,17 @@ type Language = (typeof LANGUAGES)[number];
 export function LanguageCard({ address }: { address: string }) {
   const { t } = useTranslation();
   const can = useCan();
-  const queryKey = ['externalUsers', 'language', address];
-  const { data: user } = useQuery({
-    queryKey,
-    queryFn: () => api.externalUsers.list.query({ search: address }),
-    select: ({ rows }) => rows.find((row) => row.address.toLowerCase() === address.toLowerCase()),
-  });
+  const { data: user } = useQuery(
+    trpc.externalUsers.list.queryOptions(
+      { search: address },
+      { select: ({ rows }) => rows.find((row) => row.address.toLowerCase() === address.toLowerCase()) },
+    ),
+  );
   const save = useAction(
     (language: Language) => api.externalUsers.setLanguage.mutate({ address, language }),
     {
       success: t('person.language.saved'),
-      invalidates: [queryKey, ['events']],
+      invalidates: [trpc.externalUsers.list, ...AUDIT_QUERIES],
     },
   );
   if (!user || (!user.pdf && (user.webmail === null || user.webmail === 'closed'))) return null;

@@ -2,7 +2,7 @@
 import { useQuery } from '@tanstack/react-query';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { LocatedName } from '#ui/api/types.ts';
 import { PageHeader } from '#ui/components/layout.tsx';
 import { Notice } from '#ui/components/notice.tsx';
@@ -17,10 +17,7 @@ interface LocatedProps {
 
 export function Located({ kind, name, children }: LocatedProps) {
   const { t } = useTranslation();
-  const query = useQuery({
-    queryKey: ['people', 'locate', name],
-    queryFn: () => api.people.locate.query({ name }),
-  });
+  const query = useQuery(trpc.people.locate.queryOptions({ name }));
   if (query.data && query.data.name.includes('@') === (kind === 'address')) return children(query.data);
   return (
     <>

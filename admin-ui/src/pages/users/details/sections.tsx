@@ -4,8 +4,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useNavigate } from '@tanstack/react-router';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
 import { viewedNowMs } from '#ui/api/past.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { formatDate } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
@@ -31,12 +31,15 @@ interface KeysProps {
 export function KeysSection({ owner, title, none, aside }: KeysProps) {
   const { t } = useTranslation();
   const navigate = useNavigate();
-  const query = useQuery({
-    queryKey: ['certificates', 'of', owner],
-    queryFn: () => api.certificates.of.query({ owner }),
-    refetchInterval: ({ state }) =>
-      state.data?.some((row) => row.isBeingChecked) === true && CHECKING_POLL_MS,
-  });
+  const query = useQuery(
+    trpc.certificates.of.queryOptions(
+      { owner },
+      {
+        refetchInterval: ({ state }) =>
+          state.data?.some((row) => row.isBeingChecked) === true && CHECKING_POLL_MS,
+      },
+    ),
+  );
   return (
     <Surface title={title} aside={aside} flush>
       <QueryResult query={query}>

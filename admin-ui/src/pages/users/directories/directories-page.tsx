@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { DirectoryRow, DirectorySettings } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -26,11 +27,7 @@ export function DirectoriesPage() {
   const [previewing, setPreviewing] = useState<string | null>(null);
   const [removing, setRemoving] = useState<string | null>(null);
   const [isImportOpen, setImportOpen] = useState(false);
-  const query = useQuery({
-    queryKey: ['directories'],
-    queryFn: () => api.directories.list.query(),
-    enabled: can('directories.list'),
-  });
+  const query = useQuery(trpc.directories.list.queryOptions(undefined, { enabled: can('directories.list') }));
   const rows: readonly DirectoryRow[] = query.data ?? [];
   return (
     <>
@@ -96,7 +93,7 @@ export function DirectoriesPage() {
         dangerous
         onClose={() => setRemoving(null)}
         onConfirm={(reason) => api.directories.remove.mutate({ name: removing ?? '', reason })}
-        invalidates={[['directories']]}
+        invalidates={[trpc.directories]}
       />
     </>
   );

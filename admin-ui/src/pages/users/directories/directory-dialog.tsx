@@ -4,6 +4,7 @@ import { Button, Group, Stack } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { DirectorySettings, DirectoryTest } from '#ui/api/types.ts';
 import { ActionButton, SecondaryButton } from '#ui/components/buttons.tsx';
 import { Dialog } from '#ui/components/dialog.tsx';
@@ -66,7 +67,7 @@ export function DirectoryDialog({ settings, isNew, onClose, onDone }: DirectoryD
         action={t('directories.save')}
         onClose={onClose}
         onConfirm={(reason) => api.directories.set.mutate({ settings: draft, reason })}
-        invalidates={[['directories']]}
+        invalidates={[trpc.directories]}
         onDone={() => onDone(draft.name.trim())}
       >
         <Group justify="space-between">

@@ -2,7 +2,7 @@
 import { Checkbox, PasswordInput, TagsInput, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
-import { directoryNamesQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { DirectorySettings } from '#ui/api/types.ts';
 import {
   changedUser,
@@ -183,7 +183,7 @@ export function UsersStep({ form, once: oneTimePurpose }: StepProps) {
 export function SeatsStep({ form }: StepProps) {
   const { seats } = form.values;
   const { t } = useTranslation();
-  const names = useQuery(directoryNamesQuery);
+  const names = useQuery(trpc.directory.names.queryOptions());
   const before = seats ?? { groups: [], takesOver: false };
   return (
     <>

@@ -4,6 +4,8 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useMemo, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { AUDIT_QUERIES, USER_QUERIES } from '#ui/api/queries.ts';
+import { previewKey, trpc } from '#ui/api/query-client.ts';
 import type { FileImport } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SelectField } from '#ui/components/fields.tsx';
@@ -67,7 +69,7 @@ export function ImportDialog({ seats = false, read: directoryData, onClose }: Im
       blocked={preview === null || isReading || (preview.mustConfirm && !confirmed)}
       onClose={onClose}
       onSubmit={importFile}
-      invalidates={[['directory'], ['people'], ['domains'], ['events']]}
+      invalidates={[trpc.directory, ...USER_QUERIES, ...AUDIT_QUERIES]}
       renderResult={(result, close) => <ImportResult {...{ result, keys, reason }} onClose={close} />}
     >
       {directoryData ? (
@@ -133,7 +135,7 @@ function usePreview(content: Content | null, options: ImportOptions) {
   const [asked, setAsked] = useState({ content, options, id: ++previews });
   const [latest, setLatest] = useState<{ content: Content; preview: FileImport } | null>(null);
   const query = useQuery({
-    queryKey: ['import-preview', asked.id],
+    queryKey: previewKey(trpc.directory.preview, asked.id),
     async queryFn() {
       if (!asked.content) return null;
       const preview = await api.directory.preview.mutate({ ...asked.options, base64: await asked.content() });

@@ -4,7 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { api } from '#ui/api/client.ts';
-import { directoryListsQuery } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import type { FileImport } from '#ui/api/types.ts';
 import { SelectField } from '#ui/components/fields.tsx';
 import { Hint } from '#ui/components/text.tsx';
@@ -21,7 +21,7 @@ interface OptionsProps {
 /** `list` is the name that the gateway has chosen. */
 export function ListOptions({ list, options, onChange }: OptionsProps & { list: string | undefined }) {
   const { t } = useTranslation();
-  const known = useQuery(directoryListsQuery);
+  const known = useQuery(trpc.directory.lists.queryOptions());
   const [name, setName] = useState(options.list);
   return (
     <>

@@ -4,6 +4,7 @@ import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { errorText } from '#ui/api/error-text.ts';
+import { CERTIFICATE_QUERIES, USER_QUERIES } from '#ui/api/queries.ts';
 import { invalidate } from '#ui/api/query-client.ts';
 import { problemText } from '#ui/api/reasons.ts';
 import type { FileImport } from '#ui/api/types.ts';
@@ -145,7 +146,7 @@ function useKeyGeneration({ rows }: FileImport, keys: KeyChoice, reason: string)
             });
         setState({ done: index + 1, total: users.length, errors });
       }
-      await invalidate(['people'], ['certificates']);
+      await invalidate(...USER_QUERIES, ...CERTIFICATE_QUERIES);
     }
     if (users.length > 0) void generate();
     return () => {

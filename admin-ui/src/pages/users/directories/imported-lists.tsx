@@ -5,7 +5,8 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
-import { directoryListsQuery } from '#ui/api/queries.ts';
+import { USER_QUERIES } from '#ui/api/queries.ts';
+import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton, SubtleButton } from '#ui/components/buttons.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -21,7 +22,7 @@ export function ImportedLists() {
   const can = useCan();
   const [importing, setImporting] = useState(false);
   const [removing, setRemoving] = useState<string | null>(null);
-  const query = useQuery(directoryListsQuery);
+  const query = useQuery(trpc.directory.lists.queryOptions());
   const importButton = can('directory.import') && (
     <SecondaryButton
       size="xs"
@@ -82,7 +83,7 @@ export function ImportedLists() {
         dangerous
         onClose={() => setRemoving(null)}
         onConfirm={(reason) => api.directory.remove.mutate({ list: removing ?? '', reason })}
-        invalidates={[['directory'], ['people']]}
+        invalidates={[trpc.directory, ...USER_QUERIES]}
       />
     </Surface>
   );

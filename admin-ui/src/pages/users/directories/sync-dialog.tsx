@@ -6,6 +6,8 @@ import { Checkbox, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { CERTIFICATE_QUERIES, USER_QUERIES } from '#ui/api/queries.ts';
+import { previewKey, trpc } from '#ui/api/query-client.ts';
 import type { ClientCertificatesPreview, PublishedPreview, SeatsPreview } from '#ui/api/types.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Notice } from '#ui/components/notice.tsx';
@@ -19,7 +21,7 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
   const { t } = useTranslation();
   const form = useForm({ confirmed: false });
   const preview = useQuery({
-    queryKey: ['directories-difference', name],
+    queryKey: previewKey(trpc.directories.preview, name),
     queryFn: () => api.directories.preview.mutate({ name }),
     retry: false,
     gcTime: 0, // The directory may change in the meantime.
@@ -41,7 +43,7 @@ export function SyncDialog({ name, onClose }: { name: string; onClose(): void })
       onClose={onClose}
       onConfirm={sync}
       success={t('directories.done', { name })}
-      invalidates={[['directories'], ['directory'], ['people'], ['certificates']]}
+      invalidates={[trpc.directories, trpc.directory, ...USER_QUERIES, ...CERTIFICATE_QUERIES]}
     >
       <QueryResult query={preview}>
         {({ people, groups, seats, certificates, published, notAsked: skippedReferrals, warnings }) => (
