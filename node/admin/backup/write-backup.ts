@@ -9,7 +9,6 @@ import { closeSync, read, type Stats, statSync } from 'node:fs';
 import { open, readFile } from 'node:fs/promises';
 import { relative } from 'node:path';
 import { promisify } from 'node:util';
-import type { LogChunk } from '#consensus/log-copy.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { BACKUP_FORMAT, ENTRY, type Manifest, signedManifest } from '#node/admin/backup/format/manifest.ts';
 import { paddingOf, TAR_END, tarHeader } from '#node/admin/backup/format/tar.ts';
@@ -17,9 +16,9 @@ import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';
 import { pathsIn } from '#node/platform/config/settings-files.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
+import type { LedgerStreams } from '#node/storage/ledger/wire.ts';
 import { dataFiles, isMessage, MAIL_FILE } from './data-files.ts';
 import { type OpenFile, snapshotFolder } from './folder-snapshot.ts';
 
@@ -166,11 +165,11 @@ async function writeSettings(settings: Settings, add: Add): Promise<Pick<Manifes
 
 /** Returns the position at which the log was copied. */
 async function writeLog({ ledgerSocket }: Layout, add: Add): Promise<string> {
-  const ledger = ipcClient(ledgerSocket, tokenFileOf(ledgerSocket));
+  const ledger = ipcClient<unknown, LedgerStreams>(ledgerSocket);
   let chunks = 0;
   let position = 0n;
   try {
-    await ledger.stream<LogChunk>('copy', null, (chunk) => {
+    await ledger.stream('copy', null, (chunk) => {
       position = chunk.position;
       return add(ENTRY.log + String(chunks++).padStart(6, '0'), chunk.octets);
     }).done;

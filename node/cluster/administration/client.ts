@@ -4,7 +4,7 @@
  */
 
 import { type IpcStream, ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import type { Call } from '#node/platform/ipc/port.ts';
 import {
   LEDGER_WAIT_MS,
   pause,
@@ -13,6 +13,7 @@ import {
   retryWhileDisconnected,
 } from '#node/storage/ledger/client.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
+import type { LedgerStreams } from '#node/storage/ledger/wire.ts';
 import type { ClusterAdministration, ClusterCalls } from './port.ts';
 
 export interface ClusterClient extends ClusterPort, ClusterAdministration {
@@ -20,19 +21,18 @@ export interface ClusterClient extends ClusterPort, ClusterAdministration {
 }
 
 export function clusterClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS): ClusterClient {
-  const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
+  const ipc = ipcClient<ClusterCalls, LedgerStreams>(socketPath);
   const closed = new AbortController();
 
-  function call<M extends keyof ClusterCalls, T>(method: M, params: ClusterCalls[M]): Promise<T> {
-    return retryWhileDisconnected(() => ipc.call<T>(method, params), waitMs, closed.signal);
-  }
+  const call: Call<ClusterCalls> = (method, params) =>
+    retryWhileDisconnected(() => ipc.call(method, params), waitMs, closed.signal);
 
   async function follow(on: (view: ClusterView) => void, stop: AbortSignal): Promise<void> {
     let running: IpcStream | null = null;
     stop.addEventListener('abort', () => running?.stop(), { once: true });
     let pauseMs = RETRY_MIN_MS;
     while (!stop.aborted) {
-      running = ipc.stream<ClusterView>('cluster.follow', null, (view) => {
+      running = ipc.stream('cluster.follow', null, (view) => {
         pauseMs = RETRY_MIN_MS;
         if (!stop.aborted) on(view);
       });
@@ -44,7 +44,7 @@ export function clusterClient(socketPath: string, waitMs: number = LEDGER_WAIT_M
   }
 
   return {
-    view: () => call<'cluster.view', ClusterView>('cluster.view', null),
+    view: () => call('cluster.view', null),
     follow(on) {
       const stopping = new AbortController();
       const done = follow(on, AbortSignal.any([closed.signal, stopping.signal]));

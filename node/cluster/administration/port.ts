@@ -110,13 +110,13 @@ export interface ClusterAdministration {
 
 /** The calls that the `ledger` process serves, including those for cluster administration. */
 export interface ClusterCalls extends LedgerCalls {
-  'cluster.form': { meta: CommandMeta };
-  'cluster.token': { role: GatewayRole | 'auto'; meta: CommandMeta };
-  'cluster.admit': JoinRequest;
-  'cluster.remove': { request: RemoveRequest; meta: CommandMeta };
-  'cluster.readmit': { node: string; request: ReadmitRequest };
-  'cluster.recover': { request: RecoverRequest; meta: CommandMeta };
-  'cluster.details': null;
+  'cluster.form'(params: { meta: CommandMeta }): void;
+  'cluster.token'(params: { role: GatewayRole | 'auto'; meta: CommandMeta }): NewToken;
+  'cluster.admit'(request: JoinRequest): Admission;
+  'cluster.remove'(params: { request: RemoveRequest; meta: CommandMeta }): void;
+  'cluster.readmit'(params: { node: string; request: ReadmitRequest }): Readmission;
+  'cluster.recover'(params: { request: RecoverRequest; meta: CommandMeta }): void;
+  'cluster.details'(): ClusterDetails;
 }
 
 /** An open log and its related services, whether embedded or replicated. */

@@ -10,7 +10,8 @@ import { encodeRecordList } from '#consensus/record-list.ts';
 import { redactEvents } from '#consensus/redact-events.ts';
 import { isRedaction } from '#consensus/redaction.ts';
 import type { ClusterAdministration, ClusterCalls, OpenedLedger } from '#node/cluster/administration/port.ts';
-import type { IpcService } from '#node/platform/ipc/server.ts';
+import type { Handlers, Request } from '#node/platform/ipc/port.ts';
+import type { FaultListener, IpcService } from '#node/platform/ipc/server.ts';
 import { collectGarbage } from '#node/platform/runtime/collect-garbage.ts';
 import type { ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
@@ -28,6 +29,11 @@ import {
 const LARGE_SNAPSHOT_BYTES = 8 * 1024 * 1024; // Sending a snapshot leaves two copies in memory, so a larger one triggers garbage collection.
 const GC_DELAY_MS = 1000;
 const CHECKPOINTS_MAX = 1000; // Per response, at about 300 bytes each.
+
+type HandlerGroup<Prefix extends string> = Pick<
+  Handlers<ClusterCalls>,
+  keyof ClusterCalls & `${Prefix}.${string}`
+>;
 
 type Push = (chunk: WireChunk) => Promise<void>;
 
@@ -53,52 +59,48 @@ export function ledgerService(
   { log, append, cluster, administration, signers }: OpenedLedger,
   offline: OfflinePort,
   identity: LedgerIdentity,
-  onFault: IpcService['onFault'],
-): IpcService {
+  onFault: FaultListener,
+): IpcService<ClusterCalls, LedgerStreams> {
   const { clusterId, node, publicKey } = identity;
   const quorumHead = coalesced(() => log.head('quorum'));
   return {
     calls: {
-      append: ({ batch, expect }: LedgerCalls['append']) => {
+      append: ({ batch, expect }) => {
         if (batch.some(isRedaction)) throw new TypeError('only the ledger records redactions');
         return append(batch, expect);
       },
-      redact: ({ changes, meta }: LedgerCalls['redact']) =>
-        redactEvents({ log, append, permit: permitRedaction }, changes, meta),
+      redact: ({ changes, meta }) => redactEvents({ log, append, permit: permitRedaction }, changes, meta),
       lastRedaction: () => log.lastRedaction(),
       purge: () => log.purge(),
-      read: (request: LedgerCalls['read']) => readChunk(log, request),
-      head: (level: LedgerCalls['head']) => (level === 'quorum' ? quorumHead() : log.head('local')),
+      read: (request) => readChunk(log, request),
+      head: (level) => (level === 'quorum' ? quorumHead() : log.head('local')),
       status: () => log.status(),
       identity: () => ({ clusterId, node, publicKey }),
       signers: () => ({ ...signers(), [node]: publicKey }),
-      checkpoints: ({ from, limit }: LedgerCalls['checkpoints']) =>
-        log.checkpoints.list(from, Math.min(limit, CHECKPOINTS_MAX)),
+      checkpoints: ({ from, limit }) => log.checkpoints.list(from, Math.min(limit, CHECKPOINTS_MAX)),
       signExport: () => log.signExport(),
-      saveSnapshot: ({ name, at, data }: LedgerCalls['saveSnapshot']) => log.snapshots.save(name, at, data),
-      loadSnapshot: async ({ name }: LedgerCalls['loadSnapshot']) => {
+      saveSnapshot: ({ name, at, data }) => log.snapshots.save(name, at, data),
+      loadSnapshot: async ({ name }) => {
         const snapshot = await log.snapshots.load(name);
         if (snapshot && snapshot.data.length > LARGE_SNAPSHOT_BYTES)
           setTimeout(collectGarbage, GC_DELAY_MS).unref();
         return snapshot;
       },
-      vaultGet: ({ name }: LedgerCalls['vaultGet']) => log.vault.get(name),
-      vaultPut: ({ name, value, onlyIfAbsent }: LedgerCalls['vaultPut']) =>
-        log.vault.put(name, value, { onlyIfAbsent }),
-      vaultDelete: ({ name }: LedgerCalls['vaultDelete']) => log.vault.delete(name),
-      vaultReplace: ({ name, from, to }: LedgerCalls['vaultReplace']) => log.vault.replace(name, from, to),
-      vaultNames: ({ prefix }: LedgerCalls['vaultNames']) => log.vault.names(prefix),
+      vaultGet: ({ name }) => log.vault.get(name),
+      vaultPut: ({ name, value, onlyIfAbsent }) => log.vault.put(name, value, { onlyIfAbsent }),
+      vaultDelete: ({ name }) => log.vault.delete(name),
+      vaultReplace: ({ name, from, to }) => log.vault.replace(name, from, to),
+      vaultNames: ({ prefix }) => log.vault.names(prefix),
       ...offlineCalls(offline),
       ...clusterCalls(cluster, administration),
     },
     streams: {
-      subscribe: (request: LedgerStreams['subscribe'], push, signal) => pushTail(log, request, push, signal),
-      readStream: (request: LedgerStreams['readStream'], push) => pushStream(log, request, push),
-      async copy(_: LedgerStreams['copy'], push) {
+      subscribe: (request, push, signal) => pushTail(log, request, push, signal),
+      readStream: (request, push) => pushStream(log, request, push),
+      async copy(_, push) {
         for await (const chunk of log.copy()) await push(chunk);
       },
-      'cluster.follow': (_: LedgerStreams['cluster.follow'], push, signal) =>
-        pushViews(cluster, push, signal),
+      'cluster.follow': (_, push, signal) => pushViews(cluster, push, signal),
     },
     onFault,
   };
@@ -131,7 +133,7 @@ class EventChunk {
 /** The first events of [from, from + limit). Returns fewer if they are large, and none only at the end of the log. */
 async function readChunk(
   log: LocalLog,
-  { from, limit, asRecords }: LedgerCalls['read'],
+  { from, limit, asRecords }: Request<LedgerCalls['read']>,
 ): Promise<WireEvents> {
   const chunk = new EventChunk(asRecords);
   if (limit <= 0) return chunk.take();
@@ -141,7 +143,7 @@ async function readChunk(
 
 async function pushStream(
   log: LocalLog,
-  { stream, asRecords }: LedgerStreams['readStream'],
+  { stream, asRecords }: Request<LedgerStreams['readStream']>,
   push: Push,
 ): Promise<void> {
   const chunk = new EventChunk(asRecords);
@@ -155,7 +157,7 @@ const LONG_TAIL_EVENTS = 5_000n; // Sending this many leaves about 100 MB of gar
 
 async function pushTail(
   log: LocalLog,
-  { from, asRecords }: LedgerStreams['subscribe'],
+  { from, asRecords }: Request<LedgerStreams['subscribe']>,
   push: Push,
   signal: AbortSignal,
 ): Promise<void> {
@@ -176,39 +178,34 @@ async function pushTail(
   await subscription.done;
 }
 
-function offlineCalls(offline: OfflinePort): IpcService['calls'] {
+function offlineCalls(offline: OfflinePort): HandlerGroup<'offline'> {
   return {
     'offline.status': () => offline.status(),
     'offline.read': () => offline.read(),
-    'offline.addChange': ({ batch, base }: LedgerCalls['offline.addChange']) =>
-      offline.addChange(batch, base),
-    'offline.addDataKey': (key: LedgerCalls['offline.addDataKey']) => offline.addDataKey(key),
-    'offline.dataKey': ({ subject }: LedgerCalls['offline.dataKey']) => offline.dataKey(subject),
-    'offline.readStream': ({ stream }: LedgerCalls['offline.readStream']) => offline.readStream(stream),
-    'offline.clear': ({ entries }: LedgerCalls['offline.clear']) => offline.clear(entries),
+    'offline.addChange': ({ batch, base }) => offline.addChange(batch, base),
+    'offline.addDataKey': (key) => offline.addDataKey(key),
+    'offline.dataKey': ({ subject }) => offline.dataKey(subject),
+    'offline.readStream': ({ stream }) => offline.readStream(stream),
+    'offline.clear': ({ entries }) => offline.clear(entries),
     'offline.setAside': () => offline.setAside(),
     'offline.readAside': () => offline.readAside(),
-    'offline.clearAside': ({ id }: LedgerCalls['offline.clearAside']) => offline.clearAside(id),
+    'offline.clearAside': ({ id }) => offline.clearAside(id),
   };
 }
 
 /** The ledger's IPC handlers for cluster status and administration. */
-function clusterCalls(cluster: ClusterPort, administration: ClusterAdministration): IpcService['calls'] {
+function clusterCalls(cluster: ClusterPort, administration: ClusterAdministration): HandlerGroup<'cluster'> {
   return {
     'cluster.view': () => cluster.view(),
-    'cluster.claimSpool': ({ node, epoch }: ClusterCalls['cluster.claimSpool']) =>
-      cluster.claimSpool(node, epoch),
-    'cluster.renewSpool': ({ epoch }: ClusterCalls['cluster.renewSpool']) => cluster.renewSpool(epoch),
-    'cluster.leads': ({ job }: ClusterCalls['cluster.leads']) => cluster.leads(job),
-    'cluster.form': ({ meta }: ClusterCalls['cluster.form']) => administration.form(meta),
-    'cluster.token': ({ role, meta }: ClusterCalls['cluster.token']) => administration.token(role, meta),
-    'cluster.admit': (request: ClusterCalls['cluster.admit']) => administration.admit(request),
-    'cluster.remove': ({ request, meta }: ClusterCalls['cluster.remove']) =>
-      administration.remove(request, meta),
-    'cluster.readmit': ({ node, request }: ClusterCalls['cluster.readmit']) =>
-      administration.readmit(node, request),
-    'cluster.recover': ({ request, meta }: ClusterCalls['cluster.recover']) =>
-      administration.recover(request, meta),
+    'cluster.claimSpool': ({ node, epoch }) => cluster.claimSpool(node, epoch),
+    'cluster.renewSpool': ({ epoch }) => cluster.renewSpool(epoch),
+    'cluster.leads': ({ job }) => cluster.leads(job),
+    'cluster.form': ({ meta }) => administration.form(meta),
+    'cluster.token': ({ role, meta }) => administration.token(role, meta),
+    'cluster.admit': (request) => administration.admit(request),
+    'cluster.remove': ({ request, meta }) => administration.remove(request, meta),
+    'cluster.readmit': ({ node, request }) => administration.readmit(node, request),
+    'cluster.recover': ({ request, meta }) => administration.recover(request, meta),
     'cluster.details': () => administration.details(),
   };
 }
@@ -216,7 +213,7 @@ function clusterCalls(cluster: ClusterPort, administration: ClusterAdministratio
 /** Pushes the newest view whenever the client is ready, skipping intermediate ones. */
 async function pushViews(
   cluster: ClusterPort,
-  push: (item: unknown) => Promise<void>,
+  push: (view: ClusterView) => Promise<void>,
   signal: AbortSignal,
 ): Promise<void> {
   let newest: ClusterView | null = null;

@@ -8,7 +8,7 @@
 
 import type { LocalLog } from '#consensus/local-log.ts';
 import { OFFLINE_LOG_FORMAT } from '#domain/cluster/offline-changes.ts';
-import type { OpenedLedger } from '#node/cluster/administration/port.ts';
+import type { ClusterCalls, OpenedLedger } from '#node/cluster/administration/port.ts';
 import { isWitness } from '#node/cluster/membership/cluster-file.ts';
 import { interruptedJoin } from '#node/cluster/membership/join/pending-join.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
@@ -18,6 +18,7 @@ import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { currentLogFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
+import type { LedgerStreams } from '#node/storage/ledger/wire.ts';
 import { publishHead } from '#node/storage/spool/published-head.ts';
 import { openOfflineJournal } from './offline-journal.ts';
 import { openLedger } from './open-ledger.ts';
@@ -85,7 +86,10 @@ export const start: StartProcess = async (context) => {
     const mayWorkOffline = mode !== 'single' && settings.cluster.offlineLimitMs !== 'off';
     const jobs = startJobs(log, mayWorkOffline ? [tracking] : []);
     const publishing = await publishHead(layout.publishedHead, events, log);
-    const server = await ipcServer(layout.ledgerSocket, ledgerService(opened, journal, identity, onFault));
+    const server = await ipcServer<ClusterCalls, LedgerStreams>(
+      layout.ledgerSocket,
+      ledgerService(opened, journal, identity, onFault),
+    );
     const watching = watchStatus(events, log);
     const scrubbing = scrubRegularly(events, log);
     log.info(

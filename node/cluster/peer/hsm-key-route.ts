@@ -8,19 +8,24 @@
 
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { type ClosableRoute, jsonReply, wholeBody } from '#node/cluster/peer/link/peer-route.ts';
-import { type ForwardRequest, type HsmResult, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
+import {
+  type ForwardedOperationsPort,
+  type ForwardRequest,
+  type HsmOperation,
+  type HsmResult,
+  operationTimeoutMs,
+} from '#node/pki/keys/forwarding-port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { type ClusterMember, otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
 
 const BODY_BYTES_MAX = 16 * 1024 * 1024; // Enough to sign a CRL with 400,000 serial numbers.
 const IN_FLIGHT_MAX = 256; // Requests beyond what an HSM can handle within the timeout are rejected immediately.
 
 export function hsmKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): ClosableRoute {
-  const keys = ipcClient(layout.keysGatewaysSocket, tokenFileOf(layout.keysGatewaysSocket));
+  const keys = ipcClient<ForwardedOperationsPort>(layout.keysGatewaysSocket);
   let inFlight = 0;
   return {
     route: {
@@ -31,9 +36,9 @@ export function hsmKeyRoute(layout: Pick<Layout, 'keysGatewaysSocket'>): Closabl
         inFlight += 1;
         try {
           const bytes = await wholeBody(body, BODY_BYTES_MAX);
-          const operation = bytes && decodeFrame(bytes);
+          const operation = bytes && (decodeFrame(bytes) as HsmOperation | null); // `keys` validates it.
           if (!operation) return { status: 400 };
-          const response = await keys.call<HsmResult>('operateFor', { gateway: from, operation });
+          const response = await keys.call('operateFor', { gateway: from, operation });
           return { status: 200, body: encodeFrame({ answer: response }) };
         } catch (error) {
           const { code, message } = error as Error & { readonly code?: string };

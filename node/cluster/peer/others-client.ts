@@ -6,11 +6,11 @@
 
 import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { UNCOPIED_TIMEOUT_MS, type Uncopied } from '#node/cluster/shadow/uncopied.ts';
-import type { ForwardRequest } from '#node/pki/keys/forwarding-port.ts';
+import type { ForwardingPort } from '#node/pki/keys/forwarding-port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import type { Method, Request } from '#node/platform/ipc/port.ts';
 import type { Probe } from './probes.ts';
 
 /** Timeout for trace queries. A page must not wait long for a gateway that is down. */
@@ -20,19 +20,17 @@ export const PEER_QUERY_TIMEOUT_MS = 3000;
 export const PEER_ACTION_TIMEOUT_MS = 10_000;
 
 /** The calls that local processes make to `peer` in order to reach other gateways. */
-export interface OthersCalls {
+export interface OthersPort extends ForwardingPort {
   /** JSON request and response (node/admin/features/mail/messages/trace-query.ts). Returns null if the gateway does not respond. */
-  trace: { node: string; question: string; withinMs?: number | undefined };
-  /** The same for queries and actions on its queued messages (node/admin/features/mail/queue/queue-protocol.ts). */
-  waiting: { node: string; question: string; withinMs: number };
-  /** Returns a DrainState, or null if the gateway (which may be this one) does not respond. */
-  drain: { node: string };
+  trace(request: { node: string; question: string; withinMs?: number | undefined }): string | null;
+  /** The same for all other requests between admin servers (node/admin/server/api/gateway-requests.ts). */
+  waiting(request: { node: string; question: string; withinMs: number }): string | null;
+  /** Returns null if the gateway, which may be this one, does not respond. */
+  drain(request: { node: string }): DrainState | null;
   /** Returns the gateway's messages that have no copy, or null if it does not respond. */
-  uncopied: { node: string };
+  uncopied(request: { node: string }): Uncopied | null;
   /** Returns the latest probe of each other gateway. */
-  probes: null;
-  /** Called by `keys`. Rejects with KeysError (node/pki/keys/forwarding-port.ts). */
-  residentKey: ForwardRequest;
+  probes(): readonly Probe[];
 }
 
 const MARGIN_MS = 500; // In case `peer` itself is down.
@@ -48,11 +46,15 @@ export interface OthersClient {
 }
 
 export function othersClient(layout: Layout): OthersClient {
-  const ipc = ipcClient(layout.othersSocket, tokenFileOf(layout.othersSocket));
-  const call = <M extends keyof OthersCalls, T>(method: M, params: OthersCalls[M], limitMs: number) =>
+  const ipc = ipcClient<OthersPort>(layout.othersSocket);
+  const call = <Name extends Method<OthersPort>>(
+    method: Name,
+    params: Request<OthersPort[Name]>,
+    limitMs: number,
+  ) =>
     within(
       limitMs + MARGIN_MS,
-      ipc.call<T>(method, params).catch(() => null),
+      ipc.call(method, params).catch(() => null),
     );
   return {
     trace: (node, query, withinMs = PEER_QUERY_TIMEOUT_MS) =>

@@ -27,7 +27,7 @@ import { type ClusterView, otherGatewaysIn } from '#node/storage/ledger/cluster-
 import { replicateConversations } from './conversation-replication.ts';
 import { candidateGateways, hsmKeyRoute, requestHsmOperation } from './hsm-key-route.ts';
 import { generationRoutes, joinRoute } from './membership-routes.ts';
-import type { OthersCalls } from './others-client.ts';
+import type { OthersPort } from './others-client.ts';
 import { gatewayProbes } from './probes.ts';
 import { requestTrace, requestWaiting, traceRoute, waitingRoute } from './web-routes.ts';
 
@@ -71,15 +71,14 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const traceQueries = shutdown.add(traceRoute(layout));
   const waiting = shutdown.add(waitingRoute(layout));
   const hsmKeys = shutdown.add(hsmKeyRoute(layout));
-  const others = await ipcServer(layout.othersSocket, {
+  const others = await ipcServer<OthersPort>(layout.othersSocket, {
     calls: {
-      trace: (request: OthersCalls['trace']) => requestTrace(client, request),
-      waiting: (request: OthersCalls['waiting']) => requestWaiting(client, request),
-      drain: ({ node }: OthersCalls['drain']) => requestDrain(client, node),
-      uncopied: ({ node }: OthersCalls['uncopied']) => fetchUncopied(client, node),
+      trace: (request) => requestTrace(client, request),
+      waiting: (request) => requestWaiting(client, request),
+      drain: ({ node }) => requestDrain(client, node),
+      uncopied: ({ node }) => fetchUncopied(client, node),
       probes: async () => probes.latest(),
-      residentKey: (request: OthersCalls['residentKey']) =>
-        requestHsmOperation(client, candidateGateways(current()), request),
+      residentKey: (request) => requestHsmOperation(client, candidateGateways(current()), request),
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });

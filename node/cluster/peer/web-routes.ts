@@ -9,14 +9,21 @@ import { queryText } from '#node/cluster/peer/link/peer-query.ts';
 import { type ClosableRoute, jsonBody, jsonReply } from '#node/cluster/peer/link/peer-route.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import { type OthersCalls, PEER_QUERY_TIMEOUT_MS } from './others-client.ts';
+import type { Request } from '#node/platform/ipc/port.ts';
+import { type OthersPort, PEER_QUERY_TIMEOUT_MS } from './others-client.ts';
 
 const REQUEST_BYTES_MAX = 16 * 1024;
 const QUERY_CHARS_MAX = 32 * 1024; // Enough for a hundred ids.
 
+/** The calls with which `peer` forwards the requests of other gateways to `web`, which validates them. */
+export interface WebPort {
+  /** A trace query and its response, both as JSON. */
+  answer(request: { question: string }): string;
+  waiting(request: { question: unknown }): unknown;
+}
+
 export function waitingRoute(layout: Layout): ClosableRoute {
-  const web = ipcClient(layout.traceSocket, tokenFileOf(layout.traceSocket));
+  const web = ipcClient<WebPort>(layout.traceSocket);
   return {
     route: {
       method: 'POST',
@@ -37,14 +44,14 @@ export function waitingRoute(layout: Layout): ClosableRoute {
 
 export function requestWaiting(
   client: Pick<PeerClient, 'request'>,
-  { node, question: query, withinMs }: OthersCalls['waiting'],
+  { node, question: query, withinMs }: Request<OthersPort['waiting']>,
 ): Promise<string | null> {
   const body = Buffer.from(query);
   return queryText(client, node, { method: 'POST', path: '/waiting', body, timeoutMs: withinMs });
 }
 
 export function traceRoute(layout: Layout): ClosableRoute {
-  const web = ipcClient(layout.traceSocket, tokenFileOf(layout.traceSocket));
+  const web = ipcClient<WebPort>(layout.traceSocket);
   return {
     route: {
       method: 'GET',
@@ -53,7 +60,7 @@ export function traceRoute(layout: Layout): ClosableRoute {
         const request = query.get('q') ?? '';
         if (request === '' || request.length > QUERY_CHARS_MAX) return { status: 400 };
         try {
-          const response = await web.call<string>('answer', { question: request });
+          const response = await web.call('answer', { question: request });
           const headers = { 'content-type': 'application/json' };
           return { status: 200, headers, body: Buffer.from(response) };
         } catch {
@@ -67,7 +74,7 @@ export function traceRoute(layout: Layout): ClosableRoute {
 
 export function requestTrace(
   client: Pick<PeerClient, 'request'>,
-  { node, question: query, withinMs = PEER_QUERY_TIMEOUT_MS }: OthersCalls['trace'],
+  { node, question: query, withinMs = PEER_QUERY_TIMEOUT_MS }: Request<OthersPort['trace']>,
 ): Promise<string | null> {
   const path = `/trace?q=${encodeURIComponent(query)}`;
   return queryText(client, node, { method: 'GET', path, timeoutMs: withinMs });

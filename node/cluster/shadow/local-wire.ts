@@ -4,6 +4,7 @@
  * There are two sockets, because a socket's token grants access to all its calls. `receive` can only request a copy.
  * `send` and `protect` can only report progress and check whether a message may be sent.
  */
+import type { Extension } from './fence-file.ts';
 
 /** For `receive` and the portal back end. */
 export interface ShadowCalls {
@@ -11,7 +12,19 @@ export interface ShadowCalls {
    * Resolves when another gateway has stored the message durably. If `bytes` is null, it is read from the complete
    * `<spoolId>.tmp`.
    */
-  copy: { spoolId: string; sizeBytes: number; bytes: Uint8Array | null };
+  copy(request: CopyRequest): CopyReply;
+  /** Whether a message would get its copy now. */
+  possible(): boolean;
+  /** Whether the gateway accepts mail; null until the state of the cluster is known. */
+  accepting(): boolean | null;
+  /** Whether no other gateway responds. */
+  lacksHolder(): boolean;
+}
+
+export interface CopyRequest {
+  readonly spoolId: string;
+  readonly sizeBytes: number;
+  readonly bytes: Uint8Array | null;
 }
 
 export interface CopyReply {
@@ -56,10 +69,10 @@ export type ProgressNotification =
 
 /** For `send` and `protect`. */
 export interface ProgressCalls {
-  news: { news: readonly ProgressNotification[] };
-  verdicts: { ids: readonly string[] };
+  news(request: { news: readonly ProgressNotification[] }): void;
+  verdicts(request: { ids: readonly string[] }): VerdictsReply;
   /** Fetches the fence extension (fence-file.ts). */
-  extension: null;
+  extension(): Extension | null;
 }
 
 /** `drop`: another gateway has the message. `wait`: not known yet. */

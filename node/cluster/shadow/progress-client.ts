@@ -7,14 +7,12 @@
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { Extension } from './fence-file.ts';
 import {
   NOTIFICATIONS_MAX,
   type ProgressCalls,
   type ProgressNotification,
   type Verdict,
-  type VerdictsReply,
 } from './local-wire.ts';
 
 const BATCH_DELAY_MS = 20; // Messages still unreported at a crash are delivered twice, but reporting each one singly would cost more than delivering it.
@@ -31,7 +29,7 @@ export interface ProgressClient {
 }
 
 export function progressClient(layout: Layout, isInCluster: () => boolean): ProgressClient {
-  const ipc = ipcClient(layout.progressSocket, tokenFileOf(layout.progressSocket));
+  const ipc = ipcClient<ProgressCalls>(layout.progressSocket);
   let waiting: ProgressNotification[] = [];
   let timer: NodeJS.Timeout | null = null;
 
@@ -39,7 +37,7 @@ export function progressClient(layout: Layout, isInCluster: () => boolean): Prog
     timer = null;
     const batch = waiting.splice(0, NOTIFICATIONS_MAX);
     try {
-      if (batch.length > 0) await ipc.call('news', { news: batch } satisfies ProgressCalls['news']);
+      if (batch.length > 0) await ipc.call('news', { news: batch });
     } catch {
       waiting = [];
     }
@@ -58,14 +56,13 @@ export function progressClient(layout: Layout, isInCluster: () => boolean): Prog
     },
     async verdicts(ids) {
       try {
-        const { verdicts } = await ipc.call<VerdictsReply>('verdicts', { ids });
+        const { verdicts } = await ipc.call('verdicts', { ids });
         return verdicts;
       } catch {
         return null;
       }
     },
-    extension: () =>
-      ipc.call<Extension | null>('extension', null satisfies ProgressCalls['extension']).catch(() => null),
+    extension: () => ipc.call('extension', null).catch(() => null),
     async close() {
       if (timer) clearTimeout(timer);
       await flush();

@@ -7,7 +7,13 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import { arrivingFile } from './local-messages.ts';
-import type { CopyReply, ProgressCalls, ShadowCalls, VerdictsReply } from './local-wire.ts';
+import type {
+  CopyReply,
+  CopyRequest,
+  ProgressCalls,
+  ProgressNotification,
+  ShadowCalls,
+} from './local-wire.ts';
 import type { OwnerSide } from './owner-side.ts';
 import { OUTCOME_DELAY_MS } from './timing.ts';
 
@@ -46,7 +52,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
     }, OUTCOME_DELAY_MS);
   }
 
-  async function copy({ spoolId, sizeBytes, bytes }: ShadowCalls['copy']): Promise<CopyReply> {
+  async function copy({ spoolId, sizeBytes, bytes }: CopyRequest): Promise<CopyReply> {
     if (!isSpoolId(spoolId)) return { outcome: 'none' };
     const body = (): Uint8Array | ReadStream =>
       bytes ?? createReadStream(incomingOf(layout, spoolId), { highWaterMark: READ_BYTES });
@@ -64,7 +70,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
     return { outcome: result.holder === null ? 'none' : 'copied' };
   }
 
-  function applyNotifications({ news: notifications }: ProgressCalls['news']): void {
+  function applyNotifications(notifications: readonly ProgressNotification[]): void {
     for (const one of notifications) {
       if (one.type === 'delivered') ownSpool.onDelivered(one.spoolId);
       const result = registry.apply(one);
@@ -84,7 +90,7 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
   const onFault = (error: unknown, method: string): void =>
     log.error({ method, error: (error as Error).stack }, 'fault');
   const servers: IpcServer[] = [
-    await ipcServer(layout.shadowSocket, {
+    await ipcServer<ShadowCalls>(layout.shadowSocket, {
       calls: {
         copy,
         possible: () => copies.canCopy(),
@@ -93,11 +99,11 @@ export async function serveProgress(ports: ProgressServerPorts): Promise<Running
       },
       onFault,
     }),
-    await ipcServer(layout.progressSocket, {
+    await ipcServer<ProgressCalls>(layout.progressSocket, {
       calls: {
-        news: applyNotifications,
+        news: ({ news }) => applyNotifications(news),
         extension: ports.fence.extension,
-        verdicts: ({ ids }: ProgressCalls['verdicts']): VerdictsReply => ({
+        verdicts: ({ ids }) => ({
           verdicts: ids.map((id) => (ports.drain.isHandingOver(id) ? 'wait' : ownSpool.verdict(id))),
         }),
       },

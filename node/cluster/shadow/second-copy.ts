@@ -6,11 +6,10 @@
  */
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcClient, ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { SpoolingHook } from '#node/storage/spool/incoming-mail.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
-import type { CopyReply, ShadowCalls } from './local-wire.ts';
+import type { CopyReply, CopyRequest, ShadowCalls } from './local-wire.ts';
 import { spoolPolicyFrom } from './spool-policy.ts';
 import { COPY_BYTES_PER_MS, COPY_TIMEOUT_MS, QUERY_TIMEOUT_MS } from './timing.ts';
 
@@ -40,20 +39,20 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
   const policy = spoolPolicyFrom(layout.spoolPolicy, (error) =>
     log.error({ error: error.message }, 'policy of the cluster not read'),
   );
-  const peer = ipcClient(layout.shadowSocket, tokenFileOf(layout.shadowSocket));
+  const peer = ipcClient<ShadowCalls>(layout.shadowSocket);
   const possible = async (): Promise<boolean> =>
-    policy.current()?.shadow !== 'require' || (await peer.call<boolean>('possible', null).catch(() => false));
+    policy.current()?.shadow !== 'require' || (await peer.call('possible', null).catch(() => false));
   return {
     idPrefix: () => policy.current() ?? { node, epoch: EPOCH },
     accepting: () => policy.current()?.accepting ?? true,
     async lacksHolder() {
       if (policy.current()?.shadow !== 'require') return false;
-      return within(QUERY_TIMEOUT_MS, peer.call<boolean>('lacksHolder', null), true);
+      return within(QUERY_TIMEOUT_MS, peer.call('lacksHolder', null), true);
     },
     async isReady() {
       if (policy.current() === null) return true;
       // Null while `peer` does not know the state of the cluster.
-      const accepting = await peer.call<boolean | null>('accepting', null).catch(() => null);
+      const accepting = await peer.call('accepting', null).catch(() => null);
       return (
         accepting === policy.current()?.accepting &&
         (!accepting || ((await possible()) && !(await this.lacksHolder())))
@@ -77,8 +76,8 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
  * Has the local `peer` process copy a message that is being accepted, and reports whether another gateway has stored it
  * durably. Never rejects: if `peer` is down or times out, the outcome is `none`.
  */
-function requestCopy(peer: IpcClient, request: ShadowCalls['copy']): Promise<CopyReply['outcome']> {
-  const outcome = peer.call<CopyReply>('copy', request).then((reply) => reply.outcome);
+function requestCopy(peer: IpcClient<ShadowCalls>, request: CopyRequest): Promise<CopyReply['outcome']> {
+  const outcome = peer.call('copy', request).then((reply) => reply.outcome);
   return within(COPY_TIMEOUT_MS + request.sizeBytes / COPY_BYTES_PER_MS, outcome, 'none');
 }
 

@@ -7,20 +7,19 @@ import { foreignPagesSchema } from '#node/formats/pdf/read/imported-pages.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { FRAME_BYTES_MAX } from '#node/platform/ipc/frame.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import type { PrintPages, PrintResult } from './port.ts';
+import type { PrintPages, RenderPort } from './port.ts';
 
 /** The limit for HTML and images, so that they fit in one frame. */
 const REQUEST_BYTES_MAX = FRAME_BYTES_MAX / 2;
 
 export function renderClient(layout: Layout): PrintPages {
-  const ipc = ipcClient(layout.renderSocket, tokenFileOf(layout.renderSocket));
+  const ipc = ipcClient<RenderPort>(layout.renderSocket);
   return async (request) => {
     const pictureBytes = request.pictures.reduce((sum, { octets }) => sum + octets.length, 0);
     const sizeBytes = request.html.length * 3 + pictureBytes;
     if (sizeBytes > REQUEST_BYTES_MAX) return { kind: 'failed', why: 'too large for a browser' };
     try {
-      const result = await ipc.call<PrintResult>('print', request);
+      const result = await ipc.call('print', request);
       if (result.kind === 'failed') return result;
       // Validate the result, since a message may have compromised the browser.
       const pages = foreignPagesSchema.safeParse(result.pages);

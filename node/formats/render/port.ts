@@ -27,3 +27,7 @@ export type PrintResult =
 
 /** Never rejects. */
 export type PrintPages = (request: PrintRequest) => Promise<PrintResult>;
+
+export interface RenderPort {
+  print(request: PrintRequest): PrintResult;
+}

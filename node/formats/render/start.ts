@@ -9,7 +9,7 @@ import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import { detectConfinement } from '#node/platform/runtime/confinement.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { printOnce, timeoutReason } from './chromium.ts';
-import type { PrintRequest, PrintResult } from './port.ts';
+import type { PrintRequest, PrintResult, RenderPort } from './port.ts';
 
 /** Each browser has several processes of about 100 MB. */
 const BROWSERS_MAX = 2;
@@ -79,7 +79,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     }
   }
 
-  const server = await ipcServer(layout.renderSocket, {
+  const server = await ipcServer<RenderPort>(layout.renderSocket, {
     calls: { print },
     onFault: (error, method) => log.error({ method, error: (error as Error).name }, 'render fault'),
   });

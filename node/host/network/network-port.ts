@@ -5,9 +5,10 @@
  * cannot. Calls reject with IpcError `refused` (the message is for the operator), or `disconnected` if the service is
  * not running.
  */
+
 import type { PowerAction } from '#domain/admin/system/machine-events.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { connectPerCall } from '#node/platform/ipc/client.ts';
+import { type Methods, portClient } from '#node/platform/ipc/port.ts';
 import type { NetworkChange } from './network-change.ts';
 import type { NetworkState } from './read-network.ts';
 
@@ -47,21 +48,15 @@ export interface NetworkDaemon {
   power(request: { action: PowerAction }): Promise<void>;
 }
 
+const METHODS: Methods<NetworkDaemon> = {
+  state: true,
+  trials: true,
+  begin: true,
+  keep: true,
+  undo: true,
+  power: true,
+};
+
 export function networkClient(socket: string): NetworkDaemon {
-  async function call<T>(method: keyof NetworkDaemon, params: unknown = null): Promise<T> {
-    const client = ipcClient(socket, tokenFileOf(socket));
-    try {
-      return await client.call<T>(method, params);
-    } finally {
-      client.close();
-    }
-  }
-  return {
-    state: () => call('state'),
-    trials: () => call('trials'),
-    begin: (request) => call('begin', request),
-    keep: (request) => call('keep', request),
-    undo: (request) => call('undo', request),
-    power: (request) => call('power', request),
-  };
+  return portClient<NetworkDaemon>(METHODS, connectPerCall<NetworkDaemon>(socket));
 }

@@ -5,6 +5,7 @@
  *
  * It validates every request and reads nothing that the gateway's user can write, not even `sealgate.yaml`.
  */
+
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { z } from 'zod';
@@ -14,6 +15,7 @@ import { ipcServer } from '#node/platform/ipc/server.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import { NetworkRefusal } from './apply-network.ts';
 import { networkChange, TRIAL_SECONDS_MAX } from './network-change.ts';
+import type { NetworkDaemon } from './network-port.ts';
 import { NetworkTrials } from './network-trials.ts';
 import { readNetwork, runProgram } from './read-network.ts';
 
@@ -56,7 +58,7 @@ export async function serveNetwork(args: string[]): Promise<void> {
   const root = resolve(rootOption);
   const log = processLog('network');
   const trials = new NetworkTrials(root, log);
-  const server = await ipcServer(socket, {
+  const server = await ipcServer<NetworkDaemon>(socket, {
     mode: SOCKET_MODE,
     calls: {
       state: () => readNetwork(root),

@@ -9,7 +9,13 @@ import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { isProcessEnabled, PROCESS_NAMES, type ProcessName } from './process-table.ts';
 import type { SupervisedProcess } from './supervised-process.ts';
-import type { FailedStart, RestartReport, RestartResponse, Rollback } from './supervisor-client.ts';
+import type {
+  FailedStart,
+  RestartReport,
+  RestartResponse,
+  Rollback,
+  SupervisorPort,
+} from './supervisor-client.ts';
 
 const RESPONSE_GRACE_MS = 1000; // Lets `web` record the action and respond to the browser before it is stopped.
 
@@ -157,14 +163,14 @@ export async function serveRestarts(
         });
     });
 
-  const server = await ipcServer(layout.supervisorSocket, {
+  const server = await ipcServer<SupervisorPort>(layout.supervisorSocket, {
     calls: {
-      restart: ({ name }: { name: ProcessName }) =>
+      restart: ({ name }) =>
         enqueue((settings) => {
           if (PROCESS_NAMES.includes(name) && isProcessEnabled(name, settings, layout)) return [name];
           throw new Error(`This gateway has no process ${name}.`);
         }),
-      reload: ({ wayBack }: { wayBack?: Rollback }) => enqueue(outdated, wayBack ?? undefined),
+      reload: ({ wayBack }) => enqueue(outdated, wayBack ?? undefined),
       last: () => last,
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'request failed'),

@@ -6,8 +6,7 @@
  * `lastRestart` reports the outcome.
  */
 import type { Layout } from '#node/platform/config/layout.ts';
-import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { connectPerCall } from '#node/platform/ipc/client.ts';
 import { isLocked } from './process-lock.ts';
 import type { ProcessName } from './process-table.ts';
 
@@ -44,6 +43,12 @@ export interface Rollback {
   readonly text: string | null;
 }
 
+export interface SupervisorPort {
+  restart(request: { name: ProcessName }): RestartResponse;
+  reload(request: { wayBack?: Rollback | undefined }): RestartResponse;
+  last(): RestartReport | null;
+}
+
 export interface SupervisorClient {
   /** False if a service manager runs each process separately. */
   isAvailable(): boolean;
@@ -59,20 +64,12 @@ export interface SupervisorClient {
 
 export function supervisorClient(layout: Layout): SupervisorClient {
   const exists = (): boolean => isLocked(layout.root, 'start');
+  const call = connectPerCall<SupervisorPort>(layout.supervisorSocket);
 
-  async function call<T>(method: string, params: unknown): Promise<T> {
-    const client = ipcClient(layout.supervisorSocket, tokenFileOf(layout.supervisorSocket));
-    try {
-      return await client.call<T>(method, params);
-    } finally {
-      client.close();
-    }
-  }
-
-  async function request(method: string, params: unknown, advice: string): Promise<RestartResponse> {
+  async function request(send: () => Promise<RestartResponse>, advice: string): Promise<RestartResponse> {
     if (!exists())
       return { kind: 'units', problem: `Each process of this gateway is a service of its own. ${advice}` };
-    return call<RestartResponse>(method, params).catch((error: Error) => ({
+    return send().catch((error: Error) => ({
       kind: 'refused',
       problem: `The supervisor does not answer (${error.message}). Restart the gateway on its machine: systemctl restart sealgate`,
     }));
@@ -82,16 +79,14 @@ export function supervisorClient(layout: Layout): SupervisorClient {
     isAvailable: exists,
     restart: (name) =>
       request(
-        'restart',
-        { name },
+        () => call('restart', { name }),
         `Restart the one that runs "sealgate run ${name}" with your service manager.`,
       ),
     reload: (rollback) =>
       request(
-        'reload',
-        { wayBack: rollback },
+        () => call('reload', { wayBack: rollback }),
         'Restart those that run "sealgate run …" with your service manager.',
       ),
-    lastRestart: () => call<RestartReport | null>('last', null).catch(() => null),
+    lastRestart: () => call('last', null).catch(() => null),
   };
 }

@@ -3,33 +3,24 @@
  * machine, and shows it in the admin UI.
  *
  * It also acts as the demo partner's mail client: it displays messages as the partner would see them, and can reply.
- *
- * IPC: `list()` → StoredMessage[] (newest first), `get({ id })` → { raw }, `open({ id, known })` → OpenedMessage,
- * `document({ id })` → { html }, `attachment({ id, index })` → MessageFile or null, `answer({ id, known })` →
- * { raw, from, to } (not sent yet), `clear()`. Errors: `no-such-mail`, `not-answerable`.
  */
 
 import { once } from 'node:events';
 import { SMTPServer, type SMTPServerDataStream, type SMTPServerSession } from 'smtp-server';
 import type { Layout } from '#node/platform/config/layout.ts';
+import type { Handlers } from '#node/platform/ipc/port.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { type DemoPartner, demoPartner } from './demo-partner.ts';
 import { type MessageContent, messageContent } from './message-content.ts';
 import { createMessageStore, type MessageStore, type StoredMessage } from './message-store.ts';
-import {
-  type KnownToPartner,
-  type MailToRead,
-  type PartnerReading,
-  readAsPartner,
-} from './read-as-partner.ts';
+import type { MailboxPort, MessageRequest } from './port.ts';
+import { type MailToRead, readAsPartner } from './read-as-partner.ts';
 import { replyAsPartner } from './reply-as-partner.ts';
 
 const LOOPBACK = '127.0.0.1';
 const SIZE_BYTES_MAX = 150 * 1024 * 1024; // The gateway's size limit plus the overhead of base64 and signatures.
 const CLOSE_WAIT_MS = 1000;
-
-export type OpenedMessage = PartnerReading & Pick<MessageContent, 'hasHtml' | 'attachments'>;
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
   const partner = await demoPartner(layout, Date.now());
@@ -58,7 +49,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   sink.on('error', (error) => log.warn({ error: error.message }, 'mailbox connection failed'));
   sink.listen(settings.mailboxPort, LOOPBACK);
   await once(sink.server, 'listening');
-  const service = await ipcServer(layout.mailboxSocket, {
+  const service = await ipcServer<MailboxPort>(layout.mailboxSocket, {
     calls: createCalls(messages, layout, partner),
     onFault: (error, method) => log.error({ method, error: (error as Error).message }, 'mailbox call failed'),
   });
@@ -71,7 +62,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   };
 };
 
-function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartner) {
+function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartner): Handlers<MailboxPort> {
   const find = (id: string): { mail: StoredMessage; raw: Buffer } => {
     const mail = messages.list().find((item) => item.id === id);
     const raw = messages.raw(id);
@@ -88,24 +79,17 @@ function createCalls(messages: MessageStore, layout: Layout, partner: DemoPartne
   };
   return {
     list: () => messages.list(),
-    get: ({ id }: { id: string }) => ({ raw: find(id).raw }),
-    async open(request: MessageRequest): Promise<OpenedMessage> {
+    get: ({ id }) => ({ raw: find(id).raw }),
+    async open(request) {
       const { reading, octets } = await readAsPartner(layout, partner, toRead(request));
       const { hasHtml, attachments } = await messageContent(octets);
       return { ...reading, hasHtml, attachments };
     },
-    document: async ({ id }: { id: string }) => ({ html: (await contentOf(id)).document() }),
-    attachment: async ({ id, index }: { id: string; index: number }) =>
-      (await contentOf(id)).attachment(index),
-    answer: (request: MessageRequest) =>
-      replyAsPartner(layout, partner, find(request.id).mail.sender, toRead(request)),
+    document: async ({ id }) => ({ html: (await contentOf(id)).document() }),
+    attachment: async ({ id, index }) => (await contentOf(id)).attachment(index),
+    answer: (request) => replyAsPartner(layout, partner, find(request.id).mail.sender, toRead(request)),
     clear: () => messages.clear(),
   };
-}
-
-interface MessageRequest {
-  readonly id: string;
-  readonly known: KnownToPartner;
 }
 
 async function collect(stream: SMTPServerDataStream): Promise<Buffer> {

@@ -3,12 +3,11 @@
  * time (lookup/port.ts).
  */
 import { createSecureContext, type SecureContext } from 'node:tls';
-import type { OcspReply } from '#node/pki/revocation/ocsp-responder.ts';
+import type { OcspPort } from '#node/pki/revocation/ocsp-responder.ts';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { drillResponder } from '#node/platform/http/drill-responder.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { directorySearch } from './ldap/search.ts';
 import { startLdap } from './ldap/start-ldap.ts';
@@ -29,12 +28,12 @@ export const start: StartProcess = async (context) => {
   const lookUpChallenge = rateLimitedLookup((error) =>
     log.warn({ error: error.message }, 'ACME challenge lookup failed'),
   );
-  const ocsp = ipcClient(layout.ocspSocket, tokenFileOf(layout.ocspSocket));
+  const ocsp = ipcClient<OcspPort>(layout.ocspSocket);
   const server = await startServer(
     {
       ...{ settings: settings.publish, drill: drillResponder(settings.node, layout, log), keys, lookUp, log },
       findChallenge: (client, token) => lookUpChallenge(client, () => keys.keyAuthorization({ token })),
-      answerOcsp: (request) => ocsp.call<OcspReply>('answer', { request }),
+      answerOcsp: (request) => ocsp.call('answer', { request }),
       lookUpStatus: rateLimitedLookup((error) => log.warn({ error: error.message }, 'OCSP request failed')),
     },
     certificate.first,

@@ -4,8 +4,10 @@
  * A call waits up to RESTART_WAIT_MS for a restarting process and then rejects with `unavailable`. Every call is safe
  * to repeat, since an existing key is not created again.
  */
+
 import type { Layout } from '#node/platform/config/layout.ts';
-import { type RetryingClient, retryingClient } from '#node/platform/ipc/retrying-client.ts';
+import { portClient } from '#node/platform/ipc/port.ts';
+import { retryingClient } from '#node/platform/ipc/retrying-client.ts';
 import { type HsmConsolePort, HsmError, type HsmPort } from './port.ts';
 import { CONSOLE_REQUESTS, REQUESTS } from './requests.ts';
 
@@ -19,19 +21,12 @@ const noGateway = (): HsmError =>
     'the hsm process is not responding: check `sealgate status` and start the gateway',
   );
 
-/** A client with a method for each request schema. */
-function clientFor<Port>(
-  requests: Readonly<Record<keyof Port, unknown>>,
-  { call, close }: RetryingClient<string>,
-): Port & { close(): void } {
-  const methods = Object.keys(requests).map((name) => [name, (request: unknown) => call(name, request)]);
-  return { ...Object.fromEntries(methods), close };
-}
-
 export function hsmClient(layout: Layout, restartWaitMs = RESTART_WAIT_MS): HsmPort & { close(): void } {
-  return clientFor<HsmPort>(REQUESTS, retryingClient(layout.hsmSocket, restartWaitMs, unavailable));
+  const { call, close } = retryingClient<HsmPort>(layout.hsmSocket, restartWaitMs, unavailable);
+  return { ...portClient<HsmPort>(REQUESTS, call), close };
 }
 
 export function hsmConsole(layout: Layout): HsmConsolePort & { close(): void } {
-  return clientFor<HsmConsolePort>(CONSOLE_REQUESTS, retryingClient(layout.hsmConsoleSocket, 0, noGateway));
+  const { call, close } = retryingClient<HsmConsolePort>(layout.hsmConsoleSocket, 0, noGateway);
+  return { ...portClient<HsmConsolePort>(CONSOLE_REQUESTS, call), close };
 }

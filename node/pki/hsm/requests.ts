@@ -1,7 +1,9 @@
 /** The request schemas of the `hsm` process. */
+
 import { z } from 'zod';
 import type { HsmConsolePort, HsmPort } from '#node/pki/hsm/port.ts';
 import { algorithm, scheme, transport } from '#node/pki/keys/operation-schemas.ts';
+import type { RequestSchemas } from '#node/platform/ipc/validated-calls.ts';
 
 const octets = z.instanceof(Uint8Array);
 const id = z.string().regex(/^[0-9A-Za-z._/-]{1,128}$/);
@@ -12,7 +14,7 @@ const CONTENT_KEY_BYTES_MAX = 64;
 /** No token has longer PINs, so do not pass them to the module. */
 const PIN_CHARS_MAX = 255;
 
-export const REQUESTS: Readonly<Record<keyof HsmPort, z.ZodType>> = {
+export const REQUESTS: RequestSchemas<HsmPort> = {
   status: nothing,
   wrappingKey: nothing,
   isTrusted: z.strictObject({ publicKey: octets }),
@@ -39,7 +41,7 @@ export const REQUESTS: Readonly<Record<keyof HsmPort, z.ZodType>> = {
   remove: z.strictObject({ uri }),
 };
 
-export const CONSOLE_REQUESTS: Readonly<Record<keyof HsmConsolePort, z.ZodType>> = {
+export const CONSOLE_REQUESTS: RequestSchemas<HsmConsolePort> = {
   status: nothing,
   state: nothing,
   unlock: z.strictObject({ pin: z.string().min(1).max(PIN_CHARS_MAX) }),

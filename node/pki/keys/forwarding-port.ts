@@ -44,10 +44,16 @@ export interface ForwardedOperationsPort {
   operateFor(request: { gateway: string; operation: HsmOperation }): Promise<HsmResult>;
 }
 
-/** The request from `keys` to the local `peer` (`residentKey`). One of `gateways` performs it, or any other gateway if null. */
+/** One of `gateways` performs the operation, or any other gateway if null. */
 export interface ForwardRequest {
   readonly gateways: readonly string[] | null;
   readonly operation: HsmOperation;
+}
+
+/** The call from `keys` to the local `peer`. */
+export interface ForwardingPort {
+  /** Rejects with KeysError. */
+  residentKey(request: ForwardRequest): HsmResult;
 }
 
 /**

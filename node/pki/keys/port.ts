@@ -19,6 +19,7 @@ import type { HsmKeyUris, HsmParts } from '#domain/pki/keys/key-record.ts';
 import type { HsmOpenPgpAlgorithm } from '#domain/pki/keys/key-storage-policy.ts';
 import type { RecordedSecret, SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { PrivateKeyOperations, SignatureScheme } from '#node/formats/crypto/key-operations/port.ts';
+import type { Methods } from '#node/platform/ipc/port.ts';
 import type { BoxSecret } from '#node/storage/spool/sealed-box.ts';
 
 /** Algorithms of keys that Sealgate generates; imported keys may be of other sizes. */
@@ -355,3 +356,56 @@ export interface PasswordsPort {
     data: Uint8Array;
   }): Promise<{ signature: Uint8Array; publicKey: Uint8Array }>;
 }
+
+export const KEYS_METHODS: Methods<KeysPort> = {
+  generate: true,
+  generateInHsm: true,
+  testHsmKey: true,
+  copyToHsm: true,
+  generateOpenPgpInHsm: true,
+  extendOpenPgpInHsm: true,
+  hsmKeyUsage: true,
+  generateOpenPgp: true,
+  importPrivateKey: true,
+  importOpenPgp: true,
+  listPkcs12: true,
+  importPkcs12: true,
+  exportPkcs12: true,
+  exportOpenPgp: true,
+  extendOpenPgp: true,
+  lendKey: true,
+  eraseDataKey: true,
+  replicateDataKey: true,
+  movePdfPassword: true,
+  pdfMailboxName: true,
+  eraseAuthorityKeys: true,
+  sign: true,
+  unwrapRsa: true,
+  deriveSharedSecret: true,
+  decapsulate: true,
+  openPgpSessionKey: true,
+  openPgpSign: true,
+  openSealedKey: true,
+  sealedKeySecret: true,
+  mac: true,
+  nodeKey: true,
+  giveClusterKey: true,
+  nodeAuthorityKey: true,
+  signAsNodeAuthority: true,
+  replaceClusterKey: true,
+  refreshSecrets: true,
+  masterKeyProblem: true,
+  replacementProgress: true,
+  makePdfPassword: true,
+  sealPhoneNumber: true,
+  openPhoneNumber: true,
+  sealPdfPassword: true,
+  checkPdfPassword: true,
+  showPdfPassword: true,
+  openWebmailAccount: true,
+  resetWebmailPassword: true,
+  showWebmailPassword: true,
+  sealToken: true,
+  openToken: true,
+  signMessengerOrder: true,
+};

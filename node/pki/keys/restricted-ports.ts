@@ -9,6 +9,7 @@
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import type { SealedSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
+import type { Methods } from '#node/platform/ipc/port.ts';
 
 export interface PdfMailbox {
   /** The mailbox's name on the webmail servers. */
@@ -38,6 +39,16 @@ export interface PdfKeysPort {
   signInSecret(request: { purpose: 'codes' | 'links' }): Promise<Uint8Array>;
 }
 
+export const PDF_KEYS_METHODS: Methods<PdfKeysPort> = {
+  pdfPassword: true,
+  pdfMailbox: true,
+  webmailPassword: true,
+  signInSecret: true,
+  webmailPrivateKey: true,
+  webmailCodeKeys: true,
+  webmailNameKey: true,
+};
+
 // The calls to the `keys` process that only `web` may make, on a dedicated socket. Decision records hold subjects and
 // attachment names, for replays and for testing draft rules on past mail (node/storage/decisions/).
 
@@ -49,3 +60,9 @@ export interface WebKeysPort {
   /** Rejects with `malformed` for any secret that `sealServerKey` did not seal. */
   openServerKey(request: { secret: SealedSecret }): Promise<Uint8Array>;
 }
+
+export const WEB_KEYS_METHODS: Methods<WebKeysPort> = {
+  sealServerKey: true,
+  openServerKey: true,
+  openDecisionFileKey: true,
+};

@@ -4,11 +4,12 @@
  * Calls wait for a restart until RESTART_WAIT_MS after the process went down. After that they reject immediately with
  * `unavailable`, so that messages do not queue up behind a stopped process.
  */
+
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { type Call, portClient } from '#node/platform/ipc/port.ts';
 import { pause } from '#node/storage/ledger/client.ts';
-import type { ValidatePort } from './port.ts';
+import { VALIDATE_METHODS, type ValidatePort, type ValidateStreams } from './port.ts';
 
 const RESTART_WAIT_MS = 10_000; // Covers the supervisor's first back-offs and the process's start-up.
 const POLL_MS = 100;
@@ -24,7 +25,7 @@ export function validateClient(
   layout: Pick<Layout, 'validateSocket'>,
   restartWaitMs: number = RESTART_WAIT_MS,
 ): ValidateClient {
-  const ipc = ipcClient(layout.validateSocket, tokenFileOf(layout.validateSocket));
+  const ipc = ipcClient<ValidatePort, ValidateStreams>(layout.validateSocket);
   const closed = new AbortController();
   let revision = 0;
   let downSinceMs: number | null = performance.now();
@@ -45,7 +46,7 @@ export function validateClient(
   }
   void follow();
 
-  async function call<T>(method: keyof ValidatePort, request: unknown): Promise<T> {
+  const call: Call<ValidatePort> = async (method, request) => {
     for (;;) {
       while (downSinceMs !== null) {
         if (closed.signal.aborted || performance.now() - downSinceMs > restartWaitMs) throw unavailable();
@@ -53,7 +54,7 @@ export function validateClient(
       }
       const watchdog = setTimeout(() => ipc.close(), RESPONSE_TIMEOUT_MS);
       try {
-        return await ipc.call<T>(method, request);
+        return await ipc.call(method, request);
       } catch (error) {
         if ((error as { code?: unknown }).code !== 'disconnected') throw error;
         await pause(POLL_MS, closed.signal); // Gives `follow` time to notice too.
@@ -61,14 +62,13 @@ export function validateClient(
         clearTimeout(watchdog);
       }
     }
-  }
+  };
 
   return {
+    ...portClient<ValidatePort>(VALIDATE_METHODS, call),
     get revision() {
       return revision;
     },
-    statusOf: (request) => call('statusOf', request),
-    issuersOf: (request) => call('issuersOf', request),
     close() {
       closed.abort();
       ipc.close();

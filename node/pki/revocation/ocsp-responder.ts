@@ -121,3 +121,8 @@ async function recordedCertificate(
   }
   return null;
 }
+
+/** The call with which `publish` relays an OCSP request from the Internet. */
+export interface OcspPort {
+  answer(params: { request: Uint8Array }): OcspReply;
+}

@@ -5,7 +5,9 @@
  * Errors: a status that cannot be determined is `unknown`, with a reason. Calls can reject with ISSUER_UNAVAILABLE, and
  * the client with `unavailable` while the process is down.
  */
+
 import type { Revocation } from '#node/formats/crypto/x509/revocation.ts';
+import type { Methods } from '#node/platform/ipc/port.ts';
 
 /** The error code of `issuersOf` while the server that hosts the issuer's certificate is unreachable. */
 export const ISSUER_UNAVAILABLE = 'issuer-unavailable';
@@ -38,4 +40,11 @@ export interface ValidatePort {
   statusOf(request: PathQuery): Promise<readonly CertificateStatus[]>;
   /** Fetches candidate issuers from the certificate's caIssuers URLs. They are not verified, and there may be none. */
   issuersOf(request: { readonly certificate: Uint8Array }): Promise<readonly Uint8Array[]>;
+}
+
+export const VALIDATE_METHODS: Methods<ValidatePort> = { statusOf: true, issuersOf: true };
+
+export interface ValidateStreams {
+  /** Emits one item immediately, and another whenever earlier results may be stale. */
+  changes(): null;
 }

@@ -8,7 +8,7 @@ import { EventEmitter, once } from 'node:events';
 import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
 import { watchClock } from '#node/platform/clock/clock-watch.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
-import { type IpcService, ipcServer } from '#node/platform/ipc/server.ts';
+import { type FaultListener, ipcServer } from '#node/platform/ipc/server.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
@@ -19,8 +19,8 @@ import { issuerCache } from './issuer-cache.ts';
 import { localCrls } from './local-crls.ts';
 import { followLog } from './log-index.ts';
 import { ocspClient } from './ocsp-client.ts';
-import { answerOcsp } from './ocsp-responder.ts';
-import type { ValidatePort } from './port.ts';
+import { answerOcsp, type OcspPort } from './ocsp-responder.ts';
+import type { ValidatePort, ValidateStreams } from './port.ts';
 import { responderIdentity } from './responder-identity.ts';
 
 export const start: StartProcess = async ({ settings, layout, log }) => {
@@ -59,13 +59,12 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const identity = shutdown.add(responderIdentity(layout.responder, authorities, log));
   const responder = () => ({ ledger, index, identity, status: { ...current().status, nowMs } });
 
-  const onFault: IpcService['onFault'] = (error, method) =>
+  const onFault: FaultListener = (error, method) =>
     log.error({ method, error: (error as Error).message }, 'validate fault');
-  const server = await ipcServer(layout.validateSocket, {
-    calls: { ...port },
+  const server = await ipcServer<ValidatePort, ValidateStreams>(layout.validateSocket, {
+    calls: port,
     streams: {
-      /** Emits one item immediately, and another whenever earlier results may be stale. */
-      changes: async (_: null, push, signal) => {
+      changes: async (_, push, signal) => {
         for (;;) {
           const next = once(changes, 'change', { signal });
           next.catch(() => {}); // The subscriber has disconnected.
@@ -76,8 +75,8 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
     },
     onFault,
   });
-  const publicServer = await ipcServer(layout.ocspSocket, {
-    calls: { answer: ({ request }: { request: Uint8Array }) => answerOcsp(responder(), request, 'stranger') },
+  const publicServer = await ipcServer<OcspPort>(layout.ocspSocket, {
+    calls: { answer: ({ request }) => answerOcsp(responder(), request, 'stranger') },
     onFault,
   });
   shutdown.add(() => Promise.all([server.close(), publicServer.close()]));

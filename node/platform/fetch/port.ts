@@ -7,6 +7,8 @@
  * Network errors never reject. `timeout` and `failed` may be retried. `refused` (by the guard, for a scheme or private
  * address) and `too-large` need an operator.
  */
+import type { Methods } from '#node/platform/ipc/port.ts';
+
 export interface FetchFailure {
   readonly kind: 'timeout' | 'failed' | 'refused' | 'too-large';
   readonly detail: string;
@@ -231,3 +233,14 @@ export interface FetchPort {
   /** Resolves as `send` does for delivery. Without a validating resolver, no answer is secure. */
   secureRecords(request: { name: string; type: SecureType }): Promise<SecureResult>;
 }
+
+export const FETCH_METHODS: Methods<FetchPort> = {
+  get: true,
+  post: true,
+  exchange: true,
+  searchDirectory: true,
+  changeDirectory: true,
+  askDns: true,
+  dnsRecords: true,
+  secureRecords: true,
+};

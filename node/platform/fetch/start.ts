@@ -1,4 +1,5 @@
 /** The `fetch` process, the only one that connects to untrusted addresses. It holds no keys. */
+
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { positive } from '#node/platform/config/setting-schemas.ts';
@@ -11,8 +12,9 @@ import { changeDirectory, getFromDirectory, searchDirectory } from './directory.
 import { queryDns, querySystemTxt, TXT } from './dns-query.ts';
 import { dnsRecords } from './dns-records.ts';
 import { guardedExchange, guardedGet, guardedPost } from './guarded-request.ts';
-import { type DnsResult, type ExchangeResult, REDIRECTS, type SecureResult } from './port.ts';
+import { type DnsResult, type ExchangeResult, type FetchPort, REDIRECTS, type SecureResult } from './port.ts';
 import { retryAfterGate } from './retry-after.ts';
+import type { ScanCalls } from './scanners/port.ts';
 import { insecureDns, parseResolver, secureDnsOf } from './secure-dns.ts';
 import { tlsOptions } from './trust-options.ts';
 
@@ -123,7 +125,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   if (variable && !settings.fetch.proxy)
     log.info({ variable }, 'proxy variable ignored: set fetch.proxy in sealgate.yaml to use a proxy');
   const scanning = await startScanners(settings);
-  const server = await ipcServer(layout.fetchSocket, {
+  const server = await ipcServer<FetchPort & Partial<ScanCalls>>(layout.fetchSocket, {
     calls: {
       ...scanning?.calls,
       get: (params: unknown) => {

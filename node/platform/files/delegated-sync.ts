@@ -27,6 +27,11 @@ export type SyncResult = 'synced' | Pick<NodeJS.ErrnoException, 'code' | 'syscal
 
 export type SyncHandler = (request: SyncRequest) => Promise<SyncResult>;
 
+/** The call that an unconfined process serves to a confined one. */
+export interface SyncPort {
+  readonly sync: SyncHandler;
+}
+
 let delegate: SyncHandler | null = null;
 
 /** A confined process calls this once, before it writes anything. */

@@ -4,9 +4,12 @@
  * Responses may arrive in any order. It connects on the first call and reconnects after a loss. A call in progress when
  * the connection breaks rejects with `IpcError('disconnected')` and is never resent.
  */
+
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { encodeFrame, frameReader } from './frame.ts';
+import type { Call, Method, Request, Result } from './port.ts';
+import { tokenFileOf } from './server.ts';
 
 /** An error returned by the other process. `code` is one of its documented codes. */
 export class IpcError extends Error {
@@ -18,11 +21,16 @@ export class IpcError extends Error {
   }
 }
 
-export interface IpcClient {
-  /** Rejects with IpcError. Parameters and results may contain Uint8Array and bigint. */
-  call<T>(method: string, params: unknown): Promise<T>;
+/** In `Streams`, a method's result is the type of one item. */
+export interface IpcClient<Port, Streams = unknown> {
+  /** Rejects with IpcError. Requests and results may contain Uint8Array and bigint. */
+  readonly call: Call<Port>;
   /** Starts a stream. The next item is sent only after `onItem` has resolved for the previous one. */
-  stream<T>(method: string, params: unknown, onItem: (item: T) => Promise<void> | void): IpcStream;
+  stream<Name extends Method<Streams>>(
+    method: Name,
+    request: Request<Streams[Name]>,
+    onItem: (item: Result<Streams[Name]>) => Promise<void> | void,
+  ): IpcStream;
   close(): void;
 }
 
@@ -42,7 +50,10 @@ interface Pending {
 const readBuffer = Buffer.allocUnsafeSlow(64 * 1024);
 
 /** `tokenFile` holds the server's access token (see server.ts), or is null if the server requires none. */
-export function ipcClient(socketPath: string, tokenFile: string | null): IpcClient {
+export function ipcClient<Port, Streams = unknown>(
+  socketPath: string,
+  tokenFile: string | null = tokenFileOf(socketPath),
+): IpcClient<Port, Streams> {
   let socket: Socket | null = null;
   let nextId = 1;
   const pending = new Map<number, Pending>();
@@ -125,13 +136,10 @@ export function ipcClient(socketPath: string, tokenFile: string | null): IpcClie
   }
 
   return {
-    call: <T>(method: string, params: unknown) =>
-      new Promise<T>((resolve, reject) => {
-        send(method, params, { resolve, reject });
-      }),
-    stream<T>(method: string, params: unknown, onItem: (item: T) => Promise<void> | void) {
+    call: (method, request) => new Promise((resolve, reject) => send(method, request, { resolve, reject })),
+    stream(method, request, onItem) {
       const { promise: done, resolve, reject } = Promise.withResolvers<void>();
-      const id = send(method, params, { resolve: () => resolve(), reject, item: onItem });
+      const id = send(method, request, { resolve: () => resolve(), reject, item: onItem });
       return {
         done,
         stop() {
@@ -141,5 +149,17 @@ export function ipcClient(socketPath: string, tokenFile: string | null): IpcClie
       };
     },
     close: () => disconnect(new IpcError('disconnected', 'closed here')),
+  };
+}
+
+/** Opens a connection for each call, for a server that is rarely called and may not be running. */
+export function connectPerCall<Port>(socketPath: string): Call<Port> {
+  return async (method, request) => {
+    const client = ipcClient<Port>(socketPath);
+    try {
+      return await client.call(method, request);
+    } finally {
+      client.close();
+    }
   };
 }

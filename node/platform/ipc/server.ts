@@ -7,21 +7,25 @@
  * An exception with a string `code` is passed to the caller. Any other is reported to `onFault`, and the caller sees
  * only `internal`.
  */
+
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { encodeFrame, FRAME_BYTES_MAX, frameReader } from './frame.ts';
 import { ownSocket } from './own-socket.ts';
+import { findHandler, type Handlers, type Request, type Result } from './port.ts';
 
 const TOKEN_FRAME_BYTES_MAX = 1024; // Limits the memory that an unauthenticated client can use.
 
-/** Handles one call. To refuse it, throw an error with a documented `code`. */
-type IpcMethod = (params: never) => Promise<unknown> | unknown;
 /** Produces a stream. `push` resolves when the client asks for more, and rejects when it has gone. */
-type IpcStreamMethod = (
-  params: never,
-  push: (item: unknown) => Promise<void>,
+type StreamHandler<Params, Item> = (
+  request: Params,
+  push: (item: Item) => Promise<void>,
   signal: AbortSignal,
 ) => Promise<void>;
+
+type StreamHandlers<Streams> = {
+  readonly [Name in keyof Streams]: StreamHandler<Request<Streams[Name]>, Result<Streams[Name]>>;
+};
 
 export interface IpcServer {
   readonly socketPath: string;
@@ -32,18 +36,24 @@ export function tokenFileOf(socketPath: string): string {
   return `${socketPath}.token`;
 }
 
-export interface IpcService {
-  readonly calls: Readonly<Record<string, IpcMethod>>;
-  readonly streams?: Readonly<Record<string, IpcStreamMethod>>;
+export type FaultListener = (error: unknown, method: string) => void;
+
+export interface IpcService<Port, Streams = unknown> {
+  /** To refuse a call, throw an error with a documented `code`. */
+  readonly calls: Handlers<Port>;
+  readonly streams?: StreamHandlers<Streams>;
   /** The mode of the socket and the token. By default, only this user has access. */
   readonly mode?: number;
   /** Any process that can open the socket may call, but only with small requests. */
   readonly withoutToken?: true;
-  readonly onFault: (error: unknown, method: string) => void;
+  readonly onFault: FaultListener;
 }
 
 /** Rejects with `SocketInUse` if another process is listening there (own-socket.ts). */
-export async function ipcServer(socketPath: string, service: IpcService): Promise<IpcServer> {
+export async function ipcServer<Port = never, Streams = unknown>(
+  socketPath: string,
+  service: IpcService<NoInfer<Port>, NoInfer<Streams>>,
+): Promise<IpcServer> {
   const token = randomBytes(32).toString('base64url');
   const { close } = await ownSocket(socketPath, {
     onConnection: (socket) => serveConnection(socket, Buffer.from(token), service),
@@ -54,7 +64,11 @@ export async function ipcServer(socketPath: string, service: IpcService): Promis
   return { socketPath, close };
 }
 
-function serveConnection(socket: Socket, token: Buffer, service: IpcService): void {
+function serveConnection<Port, Streams>(
+  socket: Socket,
+  token: Buffer,
+  service: IpcService<Port, Streams>,
+): void {
   let allowed = false;
   const streams = new Map<number, { more: () => void; abort: AbortController }>();
   socket.on('error', () => {}); // `close` follows and aborts any streams.
@@ -88,15 +102,14 @@ function serveConnection(socket: Socket, token: Buffer, service: IpcService): vo
 
   async function respond(id: number, method: string, params: unknown): Promise<void> {
     try {
-      const call = Object.hasOwn(service.calls, method) ? service.calls[method] : undefined;
+      const call = findHandler(service.calls, method);
       if (call) {
-        send({ id, ok: (await call(params as never)) ?? null });
+        send({ id, ok: (await call(params)) ?? null });
         return;
       }
-      const feed =
-        service.streams && Object.hasOwn(service.streams, method) ? service.streams[method] : undefined;
+      const feed = findHandler<StreamHandler<unknown, unknown>>(service.streams ?? {}, method);
       if (!feed) throw Object.assign(new Error(`no method ${method}`), { code: 'no-such-method' });
-      await serveStream(id, (push, signal) => feed(params as never, push, signal));
+      await serveStream(id, (push, signal) => feed(params, push, signal));
       send({ id, ok: null });
     } catch (error) {
       const code = (error as { code?: unknown }).code;

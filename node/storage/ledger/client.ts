@@ -7,50 +7,39 @@
  */
 
 import { setTimeout as wait } from 'node:timers/promises';
-import {
-  type AppendResult,
-  type Head,
-  LogError,
-  type LogStatus,
-  type Position,
-  type StoredEvent,
-  type Subscription,
-} from '#consensus/event-log.ts';
+import { LogError, type Position, type StoredEvent, type Subscription } from '#consensus/event-log.ts';
 import { decodeRecordList } from '#consensus/record-list.ts';
-import type { SignedHead } from '#consensus/signed-head.ts';
 import { IpcError, type IpcStream, ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import type { Call, Request } from '#node/platform/ipc/port.ts';
 import type { ClusterPort } from './cluster-port.ts';
 import { type LedgerPort, SNAPSHOT_BYTES_MAX } from './port.ts';
-import type { LedgerCalls, LedgerStreams, ReceivedChunk, WireChunk, WireEvents } from './wire.ts';
+import type { LedgerCalls, LedgerStreams, ReceivedChunk, WireEvents } from './wire.ts';
 
 export interface LedgerClient extends LedgerPort {
   close(): void;
 }
 
 export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS): LedgerClient {
-  const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
+  const ipc = ipcClient<LedgerCalls, LedgerStreams>(socketPath);
   const closed = new AbortController();
 
   const withRetry = <T>(call: () => Promise<T>): Promise<T> =>
     retryWhileDisconnected(call, waitMs, closed.signal);
 
-  function call<M extends keyof LedgerCalls, T>(method: M, params: LedgerCalls[M]): Promise<T> {
-    return withRetry(() => ipc.call<T>(method, params));
-  }
+  const call: Call<LedgerCalls> = (method, params) => withRetry(() => ipc.call(method, params));
 
-  function stream<M extends keyof LedgerStreams>(
-    method: M,
-    params: LedgerStreams[M],
+  function stream<Name extends 'subscribe' | 'readStream'>(
+    method: Name,
+    params: Request<LedgerStreams[Name]>,
     onChunk: (chunk: ReceivedChunk) => Promise<void> | void,
   ): IpcStream {
-    return ipc.stream<WireChunk>(method, { ...params, asRecords: true }, ({ events, caughtUp }) =>
+    return ipc.stream(method, { ...params, asRecords: true }, ({ events, caughtUp }) =>
       onChunk({ events: eventsIn(events), caughtUp }),
     );
   }
 
   return {
-    append: (batch, expect) => call<'append', AppendResult>('append', { batch, expect }),
+    append: (batch, expect) => call('append', { batch, expect }),
     redact: (changes, { actor, atMs }) => call('redact', { changes, meta: { actor, atMs } }),
     lastRedaction: () => call('lastRedaction', null),
     purge: () => call('purge', null),
@@ -64,19 +53,19 @@ export function ledgerClient(socketPath: string, waitMs: number = LEDGER_WAIT_MS
       const all: StoredEvent[] = [];
       while (all.length < limit) {
         const at = { from: from + BigInt(all.length), limit: limit - all.length };
-        const events = eventsIn(await call<'read', WireEvents>('read', { ...at, asRecords: true }));
+        const events = eventsIn(await call('read', { ...at, asRecords: true }));
         if (events.length === 0) break;
         all.push(...events);
       }
       return all;
     },
     subscribe: (from, onChunk) => followLedger(stream, from, onChunk, closed.signal),
-    head: (level) => call<'head', Head>('head', level ?? null),
-    status: () => call<'status', LogStatus>('status', null),
+    head: (level) => call('head', level ?? null),
+    status: () => call('status', null),
     identity: () => call('identity', null),
     signers: () => call('signers', null),
-    checkpoints: (from, limit) => call<'checkpoints', SignedHead[]>('checkpoints', { from, limit }),
-    signExport: () => call<'signExport', SignedHead>('signExport', null),
+    checkpoints: (from, limit) => call('checkpoints', { from, limit }),
+    signExport: () => call('signExport', null),
     snapshots: {
       async save(name, at, data) {
         if (data.length > SNAPSHOT_BYTES_MAX) {
@@ -121,7 +110,7 @@ const eventsIn = (sent: WireEvents): readonly StoredEvent[] =>
 function followLedger(
   stream: (
     method: 'subscribe',
-    params: LedgerStreams['subscribe'],
+    params: Request<LedgerStreams['subscribe']>,
     onChunk: (chunk: ReceivedChunk) => Promise<void>,
   ) => IpcStream,
   from: Position,
@@ -199,7 +188,7 @@ export async function pause(ms: number, signal: AbortSignal): Promise<void> {
 
 /** Asks the `ledger` process whether this gateway is the one that runs a cluster-wide job. */
 export function leaderClient(socketPath: string): Pick<ClusterPort, 'leads'> & { close(): void } {
-  const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
+  const ipc = ipcClient<LedgerCalls>(socketPath);
   const closed = new AbortController();
   return {
     leads: (job) =>

@@ -1,56 +1,64 @@
 /** The IPC protocol (node/platform/ipc) between the `ledger` process and its client: names, parameters and responses. */
+
 import type {
+  AppendResult,
   ExpectedVersion,
   Head,
+  LogStatus,
   NewEvent,
   Position,
   RedactedContent,
   StoredEvent,
 } from '#consensus/event-log.ts';
+import type { LogChunk } from '#consensus/log-copy.ts';
 import type { RedactionMeta } from '#consensus/redact-events.ts';
-import type { OfflineDataKey } from './offline-port.ts';
+import type { SignedHead } from '#consensus/signed-head.ts';
+import type { Result } from '#node/platform/ipc/port.ts';
+import type { ClusterPort, ClusterView } from './cluster-port.ts';
+import type { OfflineDataKey, OfflineJournal, OfflineStatus } from './offline-port.ts';
+import type { LedgerPort } from './port.ts';
 
+/** The methods of LedgerPort, OfflinePort and ClusterPort, which document them, each with a single request. */
 export interface LedgerCalls {
-  append: { batch: readonly NewEvent[]; expect: ExpectedVersion };
-  redact: { changes: readonly RedactedContent[]; meta: RedactionMeta };
-  lastRedaction: null;
-  purge: null;
-  read: { from: Position; limit: number } & AsRecords;
-  head: 'quorum' | null;
-  status: null;
-  identity: null;
-  signers: null;
-  checkpoints: { from: Position; limit: number };
-  signExport: null;
-  saveSnapshot: { name: string; at: Head; data: Uint8Array };
-  loadSnapshot: { name: string };
-  vaultGet: { name: string };
-  vaultPut: { name: string; value: Uint8Array; onlyIfAbsent: boolean };
-  vaultDelete: { name: string };
-  vaultReplace: { name: string; from: Uint8Array; to: Uint8Array };
-  vaultNames: { prefix: string };
-  'offline.status': null;
-  'offline.read': null;
-  'offline.addChange': { batch: readonly NewEvent[]; base: Position };
-  'offline.addDataKey': OfflineDataKey;
-  'offline.dataKey': { subject: string };
-  'offline.readStream': { stream: string };
-  'offline.clear': { entries: number };
-  'offline.setAside': null;
-  'offline.readAside': null;
-  'offline.clearAside': { id: string };
-  'cluster.view': null;
-  'cluster.claimSpool': { node: string; epoch: number };
-  'cluster.renewSpool': { epoch: number };
-  'cluster.leads': { job: string };
+  append(request: { batch: readonly NewEvent[]; expect: ExpectedVersion }): AppendResult;
+  redact(request: { changes: readonly RedactedContent[]; meta: RedactionMeta }): Position | null;
+  lastRedaction(): Position;
+  purge(): void;
+  read(request: { from: Position; limit: number } & AsRecords): WireEvents;
+  head(level: 'quorum' | null): Head;
+  status(): LogStatus;
+  identity(): Result<LedgerPort['identity']>;
+  signers(): Result<LedgerPort['signers']>;
+  checkpoints(request: { from: Position; limit: number }): readonly SignedHead[];
+  signExport(): SignedHead;
+  saveSnapshot(request: { name: string; at: Head; data: Uint8Array }): void;
+  loadSnapshot(request: { name: string }): Result<LedgerPort['snapshots']['load']>;
+  vaultGet(request: { name: string }): Uint8Array | null;
+  vaultPut(request: { name: string; value: Uint8Array; onlyIfAbsent: boolean }): Uint8Array;
+  vaultDelete(request: { name: string }): void;
+  vaultReplace(request: { name: string; from: Uint8Array; to: Uint8Array }): boolean;
+  vaultNames(request: { prefix: string }): readonly string[];
+  'offline.status'(): OfflineStatus;
+  'offline.read'(): OfflineJournal | null;
+  'offline.addChange'(request: { batch: readonly NewEvent[]; base: Position }): void;
+  'offline.addDataKey'(key: OfflineDataKey): OfflineDataKey;
+  'offline.dataKey'(request: { subject: string }): Uint8Array | null;
+  'offline.readStream'(request: { stream: string }): readonly StoredEvent[];
+  'offline.clear'(request: { entries: number }): boolean;
+  'offline.setAside'(): void;
+  'offline.readAside'(): readonly OfflineJournal[];
+  'offline.clearAside'(request: { id: string }): void;
+  'cluster.view'(): ClusterView;
+  'cluster.claimSpool'(request: { node: string; epoch: number }): Result<ClusterPort['claimSpool']>;
+  'cluster.renewSpool'(request: { epoch: number }): Result<ClusterPort['renewSpool']>;
+  'cluster.leads'(request: { job: string }): boolean;
 }
 
 export interface LedgerStreams {
-  subscribe: { from: Position } & AsRecords;
-  readStream: { stream: string } & AsRecords;
-  /** Items are `LogChunk`s. */
-  copy: null;
-  'cluster.follow': null;
+  subscribe(request: { from: Position } & AsRecords): WireChunk;
+  readStream(request: { stream: string } & AsRecords): WireChunk;
+  copy(): LogChunk;
+  'cluster.follow'(): ClusterView;
 }
 
 /** `caughtUp` is meaningful only for `subscribe`. */

@@ -2,7 +2,6 @@
 
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
 
 export interface Deliveries {
   readonly deliveries: readonly { readonly recipient: string; readonly atMs: number }[];
@@ -13,12 +12,16 @@ export interface Deliveries {
 /** `ciphertext` is a digest from a trace's `ciphertexts`. */
 export type FindDeliveries = (ciphertext: string) => Promise<Deliveries>;
 
+export interface DeliveriesPort {
+  find(request: { ciphertext: string }): Deliveries;
+}
+
 /** `find` never rejects. */
 export function deliveriesClient(layout: Layout): { readonly find: FindDeliveries; close(): void } {
-  const ipc = ipcClient(layout.deliveriesSocket, tokenFileOf(layout.deliveriesSocket));
+  const ipc = ipcClient<DeliveriesPort>(layout.deliveriesSocket);
   return {
     find: (ciphertext) =>
-      ipc.call<Deliveries>('find', { ciphertext }).catch(() => ({ deliveries: [], isComplete: false })),
+      ipc.call('find', { ciphertext }).catch(() => ({ deliveries: [], isComplete: false })),
     close: () => ipc.close(),
   };
 }

@@ -3,7 +3,7 @@
 import type { OnlinePart } from '#domain/partners/webmail/message-status.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import type { Call } from '#node/platform/ipc/port.ts';
 
 /** What the trace records about a copy in webmail, so that it can be recalled. */
 export interface WebmailCopyTrace {
@@ -56,10 +56,15 @@ export interface SentMessages {
   byTopic(query: TopicQuery): Promise<SentMessage | null>;
 }
 
+export interface SentMessagesPort {
+  sentById(request: { spoolId: string }): SentMessage | null;
+  sentByTopic(query: TopicQuery): SentMessage | null;
+}
+
 export function sentMessagesClient(layout: Layout): SentMessages & { close(): void } {
-  const ipc = ipcClient(layout.deliveriesSocket, tokenFileOf(layout.deliveriesSocket));
-  const call = (method: string, params: object): Promise<SentMessage | null> =>
-    ipc.call<SentMessage | null>(method, params).catch((cause: Error) => {
+  const ipc = ipcClient<SentMessagesPort>(layout.deliveriesSocket);
+  const call: Call<SentMessagesPort> = (method, request) =>
+    ipc.call(method, request).catch((cause: Error) => {
       throw Object.assign(new Error('the message traces are unavailable', { cause }), {
         code: 'unavailable',
       });

@@ -3,9 +3,9 @@ import { lstatSync, mkdtempSync, readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
-import { IpcError, ipcClient } from '#node/platform/ipc/client.ts';
+import { connectPerCall, IpcError } from '#node/platform/ipc/client.ts';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
-import { type IpcServer, ipcServer, tokenFileOf } from '#node/platform/ipc/server.ts';
+import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import { failOn } from '../core/errors.ts';
 
 export const ACTIONS = ['crash', 'stop', 'start', 'restart'] as const;
@@ -14,6 +14,10 @@ export const GATEWAY_NUMBERS = ['1', '2'] as const;
 export interface ControlRequest {
   readonly action: (typeof ACTIONS)[number];
   readonly gateway: (typeof GATEWAY_NUMBERS)[number];
+}
+
+interface ControlPort {
+  control(request: ControlRequest): string;
 }
 
 const FOLDER_PREFIX = 'sealgate-pair-';
@@ -33,7 +37,7 @@ export function serveControl(
     perform(request).catch((error: unknown) => {
       throw error instanceof CommandFailed ? new IpcError('refused', error.message) : error;
     });
-  return ipcServer(controlSocketIn(folder), { calls: { control }, onFault });
+  return ipcServer<ControlPort>(controlSocketIn(folder), { calls: { control }, onFault });
 }
 
 /** Without `folder`, addresses this user's only running pair. */
@@ -48,13 +52,8 @@ export async function sendControl(request: ControlRequest, folder: string | unde
     throw new CommandFailed(
       `Several demo pairs are running. Choose one with --folder: ${running.join(', ')}`,
     );
-  const socket = controlSocketIn(target);
-  const client = ipcClient(socket, tokenFileOf(socket));
-  try {
-    return await failOn([IpcError], () => client.call<string>('control', request));
-  } finally {
-    client.close();
-  }
+  const call = connectPerCall<ControlPort>(controlSocketIn(target));
+  return failOn([IpcError], () => call('control', request));
 }
 
 function ownPairFolders(): string[] {

@@ -7,7 +7,7 @@ import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { type FinishSystemMail, systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
 import { type PortalBackend, SESSIONS_MAX } from '#node/partners/portal/backend/port.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
-import { validatedCalls } from '#node/platform/ipc/validated-calls.ts';
+import { type RequestSchemas, validatedCalls } from '#node/platform/ipc/validated-calls.ts';
 import { stackFrames } from '#node/platform/runtime/log.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { type BackendDeps, portalBackend } from './backend.ts';
@@ -20,7 +20,7 @@ const method = z.enum(['sms', 'email']);
 const address = z.string().max(64);
 
 /** Requests are validated first and never logged. */
-const REQUESTS = {
+const REQUESTS: RequestSchemas<PortalBackend> = {
   open: z.strictObject({ link: token }),
   signIn: z.strictObject({ link: token, password, address }),
   resume: z.strictObject({ link: token, sessions: z.array(token).max(SESSIONS_MAX) }),
@@ -43,7 +43,7 @@ const REQUESTS = {
     isToAll: z.boolean().optional(),
     attachments: z.number().int().nonnegative(),
   }),
-} satisfies Record<keyof PortalBackend, z.ZodType>;
+};
 
 interface Deps extends ProtectContext, Pick<BackendDeps, 'ledger' | 'keys' | 'pdfKeys' | 'sms' | 'outbox'> {
   readonly finish: FinishSystemMail;
@@ -59,8 +59,8 @@ export async function startPortalBackend(deps: Deps): Promise<RunningProcess> {
   const copies = secondCopy(layout, node, log);
   const submit = submitReply({ ...deps, spool, folder: layout.portalReady, secondCopy: copies });
   const backend = portalBackend({ ...deps, submit, write: systemMailWriter(deps) });
-  const server = await ipcServer(layout.portalSocket, {
-    calls: validatedCalls(REQUESTS, backend),
+  const server = await ipcServer<PortalBackend>(layout.portalSocket, {
+    calls: validatedCalls<PortalBackend>(REQUESTS, backend),
     onFault: (error, method) =>
       log.error(
         { method, fault: (error as Error).name, at: stackFrames(error) },

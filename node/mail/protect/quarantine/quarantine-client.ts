@@ -4,22 +4,13 @@
  */
 
 import { existsSync } from 'node:fs';
-import type { MailOutline } from '#domain/mail/mail-outline.ts';
-import type { MessagePreview } from '#domain/mail/message-preview.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { portClient } from '#node/platform/ipc/port.ts';
 import { type QueueWriter, writeSystemEntries } from '#node/storage/queue/queue-writer.ts';
-import type { ArchiveCalls } from '../archive/archive-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
-import type { PreviewRequest } from './preview-gate.ts';
-import type { QuarantineCalls } from './quarantine-server.ts';
-
-export interface QuarantineClient extends SpoolCalls {
-  outline(holdId: string): Promise<MailOutline>;
-  preview(request: PreviewRequest): Promise<MessagePreview>;
-}
+import { QUARANTINE_METHODS, type QuarantinePort } from './quarantine-port.ts';
 
 const QUEUE_WAIT_MS = 5000;
 
@@ -43,19 +34,7 @@ export function systemQueueClient(
   };
 }
 
-export function quarantineClient(layout: Layout): QuarantineClient & ArchiveCalls & { close(): void } {
-  const ipc = ipcClient(layout.heldSocket, tokenFileOf(layout.heldSocket));
-  return {
-    outline: (holdId) => ipc.call('outline', { holdId } satisfies QuarantineCalls['outline']),
-    preview: (request) => ipc.call('preview', request),
-    waits: () => ipc.call('waits', {}),
-    envelopes: (request) => ipc.call('envelopes', request),
-    retry: (request) => ipc.call('retry', request),
-    withdraw: (request) => ipc.call('withdraw', request),
-    queueSystemMail: (request) => ipc.call('queueSystemMail', request),
-    putArchived: (request) => ipc.call('putArchived', request),
-    decryptArchived: (request) => ipc.call('decryptArchived', request),
-    getDecrypted: (request) => ipc.call('getDecrypted', request),
-    close: () => ipc.close(),
-  };
+export function quarantineClient(layout: Layout): QuarantinePort & { close(): void } {
+  const { call, close } = ipcClient<QuarantinePort>(layout.heldSocket);
+  return { ...portClient<QuarantinePort>(QUARANTINE_METHODS, call), close };
 }

@@ -15,17 +15,14 @@ import { heldFileOf, isHoldId } from '#node/storage/spool/hold-folder.ts';
 import type { ArchiveCalls } from '../archive/archive-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
 import type { JobResult } from '../workers/worker-pool.ts';
-import type { PreviewGate, PreviewRequest } from './preview-gate.ts';
+import type { PreviewGate } from './preview-gate.ts';
+import type { QuarantinePort } from './quarantine-port.ts';
 import type { PreviewJob } from './read-preview.ts';
 
 /** A worker job. */
 export interface OutlineJob {
   /** The path of the sealed file. */
   readonly lookAt: string;
-}
-
-export interface QuarantineCalls {
-  readonly outline: { readonly holdId: string };
 }
 
 export function serveQuarantine(
@@ -43,21 +40,21 @@ export function serveQuarantine(
     return path;
   }
 
-  async function run(job: OutlineJob | PreviewJob): Promise<unknown> {
+  async function run<Report>(job: OutlineJob | PreviewJob): Promise<Report> {
     const next = last.then(() => runAlone(job));
     last = next.then(ignore, ignore);
     const result = await next;
-    if (result.kind === 'done') return result.report;
+    if (result.kind === 'done') return result.report as Report;
     throw Object.assign(new Error(result.reason), {
       code: result.kind === 'later' && !result.doubtful ? 'unavailable' : 'unreadable',
     });
   }
 
-  return ipcServer(layout.heldSocket, {
+  return ipcServer<QuarantinePort>(layout.heldSocket, {
     calls: {
       ...otherCalls,
-      outline: async ({ holdId }: QuarantineCalls['outline']) => run({ lookAt: fileOf(holdId) }),
-      async preview(request: PreviewRequest) {
+      outline: async ({ holdId }) => run({ lookAt: fileOf(holdId) }),
+      async preview(request) {
         const path = fileOf(request.holdId);
         await admitPreview(request);
         return run({ preview: path });

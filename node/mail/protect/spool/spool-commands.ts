@@ -32,7 +32,9 @@ export interface SpooledEnvelope {
 
 export interface SpoolCalls {
   /** The deferred messages, grouped by reason. */
-  waits(): Promise<{ isPaused: boolean; waits: { reason: string; spoolIds: string[] }[] }>;
+  waits(
+    request: Record<never, never>,
+  ): Promise<{ isPaused: boolean; waits: { reason: string; spoolIds: string[] }[] }>;
   /** Null for a message that cannot be opened now. */
   envelopes(request: { spoolIds: readonly string[] }): Promise<(SpooledEnvelope | null)[]>;
   /** False while processing is paused. */

@@ -2,21 +2,15 @@
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
-import {
-  CHALLENGE_TOKEN,
-  type ChallengePort,
-  type PublicKeysPort,
-} from '#node/partners/key-server/lookup/port.ts';
+import { CHALLENGE_TOKEN, type LookupPort } from '#node/partners/key-server/lookup/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
-import { validatedCalls } from '#node/platform/ipc/validated-calls.ts';
+import { type RequestSchemas, validatedCalls } from '#node/platform/ipc/validated-calls.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-
-type Calls = PublicKeysPort & ChallengePort;
 
 const domain = z.string().max(253);
 
-const REQUESTS = {
+const REQUESTS: RequestSchemas<LookupPort> = {
   ofAddress: z.strictObject({ address: z.string().max(320) }),
   ofWebKeyName: z.strictObject({ domain, name: z.string().regex(/^[a-z0-9]{32}$/) }),
   ofKey: z.strictObject({ id: z.string().regex(/^(?:[0-9a-f]{16}|[0-9a-f]{40}|[0-9a-f]{64})$/) }),
@@ -25,11 +19,11 @@ const REQUESTS = {
   branding: z.strictObject({ host: domain, language: z.enum(LANGUAGES) }),
   authorities: z.strictObject({ known: z.number().nullable() }),
   keyAuthorization: z.strictObject({ token: z.string().regex(CHALLENGE_TOKEN) }),
-} satisfies Record<keyof Calls, z.ZodType>;
+};
 
-export function servePublicKeys(layout: Layout, keys: Calls, log: Log): Promise<IpcServer> {
-  return ipcServer(layout.publishSocket, {
-    calls: validatedCalls(REQUESTS, keys),
+export function servePublicKeys(layout: Layout, keys: LookupPort, log: Log): Promise<IpcServer> {
+  return ipcServer<LookupPort>(layout.publishSocket, {
+    calls: validatedCalls<LookupPort>(REQUESTS, keys),
     onFault: (error, method) => log.error({ method, fault: (error as Error).name }, 'key lookup call failed'),
   });
 }

@@ -8,6 +8,7 @@
 
 import type { Language } from '#domain/kernel/language.ts';
 import type { Branding } from '#node/partners/page-kit/branding.ts';
+import type { Methods } from '#node/platform/ipc/port.ts';
 
 /** An OpenPGP key in its published form. */
 export interface PublishedKey {
@@ -93,3 +94,17 @@ export interface ChallengePort {
   /** The response to an ACME HTTP challenge, or null unless an order in progress has this token. */
   keyAuthorization(request: { token: string }): Promise<string | null>;
 }
+
+/** The calls that `publish` makes to `web`. */
+export type LookupPort = PublicKeysPort & ChallengePort;
+
+export const LOOKUP_METHODS: Methods<LookupPort> = {
+  ofAddress: true,
+  ofWebKeyName: true,
+  ofKey: true,
+  isPublished: true,
+  domainKeyDocument: true,
+  branding: true,
+  authorities: true,
+  keyAuthorization: true,
+};

@@ -2,46 +2,50 @@
  * The back end's client. It waits up to WAIT_MS for a back end that is restarting and then returns `unavailable`, which
  * the user sees as an error page; nothing is lost.
  */
+
 import { setTimeout as wait } from 'node:timers/promises';
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import { IpcError, ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import { type Call, portClient, type Result } from '#node/platform/ipc/port.ts';
 
 const WAIT_MS = 10_000;
 const RETRY_MS = 200;
 
-export function backendClient(socketPath: string): PortalBackend & { close(): void } {
-  const ipc = ipcClient(socketPath, tokenFileOf(socketPath));
-  const unavailable = { kind: 'unavailable' } as const;
+const UNAVAILABLE = { kind: 'unavailable' } as const;
 
-  async function call<T>(method: keyof PortalBackend, request: unknown, fallback: T): Promise<T> {
+/** What each call returns if it fails. */
+const FALLBACKS: { readonly [Name in keyof PortalBackend]: Result<PortalBackend[Name]> } = {
+  open: UNAVAILABLE,
+  signIn: UNAVAILABLE,
+  resume: null,
+  sendCode: UNAVAILABLE,
+  signInWithCode: UNAVAILABLE,
+  askSender: UNAVAILABLE,
+  confirm: UNAVAILABLE,
+  register: UNAVAILABLE,
+  view: UNAVAILABLE,
+  changePassword: UNAVAILABLE,
+  setLanguage: undefined,
+  earlier: [],
+  signOut: UNAVAILABLE,
+  submit: UNAVAILABLE,
+};
+
+export function backendClient(socketPath: string): PortalBackend & { close(): void } {
+  const ipc = ipcClient<PortalBackend>(socketPath);
+
+  const call: Call<PortalBackend> = async (method, request) => {
     const untilMs = performance.now() + WAIT_MS;
     for (;;) {
       try {
-        return await ipc.call<T>(method, request);
+        return await ipc.call(method, request);
       } catch (error) {
         if (!(error instanceof IpcError)) throw error;
-        if (error.code !== 'disconnected' || performance.now() >= untilMs) return fallback;
+        if (error.code !== 'disconnected' || performance.now() >= untilMs) return FALLBACKS[method];
         await wait(RETRY_MS);
       }
     }
-  }
-
-  return {
-    open: (request) => call('open', request, unavailable),
-    signIn: (request) => call('signIn', request, unavailable),
-    resume: (request) => call('resume', request, null),
-    sendCode: (request) => call('sendCode', request, unavailable),
-    signInWithCode: (request) => call('signInWithCode', request, unavailable),
-    askSender: (request) => call('askSender', request, unavailable),
-    confirm: (request) => call('confirm', request, unavailable),
-    register: (request) => call('register', request, unavailable),
-    view: (request) => call('view', request, unavailable),
-    changePassword: (request) => call('changePassword', request, unavailable),
-    setLanguage: (request) => call('setLanguage', request, undefined),
-    earlier: (request) => call('earlier', request, []),
-    signOut: (request) => call('signOut', request, unavailable),
-    submit: (request) => call('submit', request, unavailable),
-    close: () => ipc.close(),
   };
+
+  return { ...portClient<PortalBackend>(FALLBACKS, call), close: ipc.close };
 }

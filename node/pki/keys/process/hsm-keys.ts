@@ -11,13 +11,12 @@ import type { HsmKeyUris, HsmParts } from '#domain/pki/keys/key-record.ts';
 import { verifySignature } from '#node/formats/crypto/x509/signature-algorithm.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
 import type { ForwardedOperationsPort, HsmOperation, HsmResult } from '#node/pki/keys/forwarding-port.ts';
-import { type ForwardRequest, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
+import { type ForwardingPort, operationTimeoutMs } from '#node/pki/keys/forwarding-port.ts';
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { GeneratedHsmKey, HsmKeyTestResult, KeyAlgorithm, ResidentUse } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { within } from '#node/platform/fetch/within.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { decryptsWithKey, holdsKey, type KeyOperation } from './hsm-proof.ts';
 
 // Forwarding to other gateways goes through the local `peer` process.
@@ -28,15 +27,15 @@ export function forwardingClient(layout: Pick<Layout, 'clusterFile' | 'othersSoc
   readonly ask: HsmKeysDeps['ask'];
   close(): void;
 } {
-  const ipc = ipcClient(layout.othersSocket, tokenFileOf(layout.othersSocket));
+  const ipc = ipcClient<ForwardingPort>(layout.othersSocket);
   return {
     async ask(gateways, operation) {
       if (!existsSync(layout.clusterFile))
         throw new KeysError('unavailable', 'no HSM is set up on this gateway, and there is no other gateway');
-      const request = { gateways, operation } satisfies ForwardRequest;
+      const request = { gateways, operation };
       const timeoutMs = operationTimeoutMs(operation) + EXTRA_TIMEOUT_MS;
       try {
-        const result = await within(timeoutMs, ipc.call<HsmResult>('residentKey', request));
+        const result = await within(timeoutMs, ipc.call('residentKey', request));
         if (result === null) throw new Error('no other gateway completed the HSM operation in time');
         return result;
       } catch (error) {

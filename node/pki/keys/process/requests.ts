@@ -10,6 +10,7 @@ import type { ForwardedOperationsPort } from '#node/pki/keys/forwarding-port.ts'
 import { algorithm, hash, scheme, transport } from '#node/pki/keys/operation-schemas.ts';
 import { type KeysPort, TOKEN_PURPOSES } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort, WebKeysPort } from '#node/pki/keys/restricted-ports.ts';
+import type { RequestSchemas } from '#node/platform/ipc/validated-calls.ts';
 import { recordedSecretSchema } from './sealed-secret.ts';
 
 const octets = z.instanceof(Uint8Array);
@@ -75,7 +76,7 @@ const newOpenPgpKey = {
   expiresInSeconds: z.number().int().min(0).max(LIFETIME_SECONDS_MAX),
 };
 
-export const REQUESTS = {
+export const REQUESTS: RequestSchemas<KeysPort> = {
   generate: z.strictObject({ algorithm, subject, eventRef }),
   generateInHsm: z.strictObject({ algorithm, eventRef }),
   testHsmKey: z.strictObject({ keyId }),
@@ -185,10 +186,10 @@ export const REQUESTS = {
     .refine(({ purpose, token }) => token.length <= tokenBytesMax(purpose) * 2),
   /** Signs a request to the messenger, the external service that delivers passwords, for example by SMS. */
   signMessengerOrder: z.strictObject({ data: octets.refine((data) => data.length <= ORDER_BYTES_MAX) }),
-} satisfies Record<keyof KeysPort, z.ZodType>;
+};
 
 /** Requests on the socket that only `protect` may use. */
-export const PDF_REQUESTS = {
+export const PDF_REQUESTS: RequestSchemas<PdfKeysPort> = {
   pdfPassword: z.strictObject({ stream: pdfStream, version }),
   pdfMailbox: z.strictObject({ stream: pdfStream, version }),
   webmailPassword: z.strictObject({ stream: webmailStream, version }),
@@ -200,10 +201,10 @@ export const PDF_REQUESTS = {
   webmailCodeKeys: z.strictObject({ stream: webmailStream, opened: version }),
   webmailNameKey: z.strictObject({}),
   signInSecret: z.strictObject({ purpose: z.enum(['codes', 'links']) }),
-} satisfies Record<keyof PdfKeysPort, z.ZodType>;
+};
 
 /** Requests on the socket that only `web` may use. */
-export const WEB_REQUESTS = {
+export const WEB_REQUESTS: RequestSchemas<WebKeysPort> = {
   sealServerKey: z.strictObject({ pkcs8: octets }),
   openServerKey: z.strictObject({
     secret: z.strictObject({
@@ -214,10 +215,10 @@ export const WEB_REQUESTS = {
     }),
   }),
   openDecisionFileKey: z.strictObject({ box: octets }),
-} satisfies Record<keyof WebKeysPort, z.ZodType>;
+};
 
 /** Requests that `peer` forwards from other gateways. */
-export const GATEWAY_REQUESTS = {
+export const GATEWAY_REQUESTS: RequestSchemas<ForwardedOperationsPort> = {
   operateFor: z.strictObject({
     gateway: nodeId,
     operation: z.discriminatedUnion('do', [
@@ -227,4 +228,4 @@ export const GATEWAY_REQUESTS = {
       z.strictObject({ do: z.literal('generate'), keyId, algorithm }),
     ]),
   }),
-} satisfies Record<keyof ForwardedOperationsPort, z.ZodType>;
+};

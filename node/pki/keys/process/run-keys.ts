@@ -4,6 +4,8 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { SHARED_CERTIFICATES_STREAM } from '#domain/admin/system/shared-certificates.ts';
 import type { HsmPort } from '#node/pki/hsm/port.ts';
+import type { ForwardedOperationsPort } from '#node/pki/keys/forwarding-port.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort, WebKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -126,10 +128,10 @@ export async function runKeys(
   };
   const forGateways = hsmKeys.forGateways((keyId) => keyCache.locationOf(keyId));
   const servers = [
-    await serveKeys(layout.keysGatewaysSocket, forGateways, GATEWAY_REQUESTS, log),
-    await serveKeys(layout.keysDecisionsSocket, forWeb, WEB_REQUESTS, log),
-    await serveKeys(layout.keysPdfSocket, forProtect, PDF_REQUESTS, log),
-    await serveKeys(layout.keysSocket, keys, REQUESTS, log),
+    await serveKeys<ForwardedOperationsPort>(layout.keysGatewaysSocket, forGateways, GATEWAY_REQUESTS, log),
+    await serveKeys<WebKeysPort>(layout.keysDecisionsSocket, forWeb, WEB_REQUESTS, log),
+    await serveKeys<PdfKeysPort>(layout.keysPdfSocket, forProtect, PDF_REQUESTS, log),
+    await serveKeys<KeysPort>(layout.keysSocket, keys, REQUESTS, log),
   ];
   const stopTrying = retryUntilDone(async () => {
     await load();

@@ -3,34 +3,25 @@
  *
  * An invalid request is rejected with `malformed`, without quoting any of its content.
  */
-import type { ZodType } from 'zod';
-import { KeysError } from '#node/pki/keys/keys-error.ts';
+import type { ZodError } from 'zod';
+import type { Handlers } from '#node/platform/ipc/port.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
+import { type RequestSchemas, validatedCalls } from '#node/platform/ipc/validated-calls.ts';
 import { type Log, stackFrames } from '#node/platform/runtime/log.ts';
 
-type Calls = Readonly<Record<string, (request: never) => Promise<unknown>>>;
+function describeInvalidFields(method: string, { issues }: ZodError): string {
+  const fields = issues.map((issue) => issue.path.join('.')).join(', ');
+  return `${method}: wrong ${fields || 'request'}`;
+}
 
-/** `requests` has a schema for every method of the port. */
-export function serveKeys<Port extends { readonly [Method in keyof Port]: Calls[string] }>(
+export function serveKeys<Port = never>(
   socketPath: string,
-  port: Port,
-  requests: Readonly<Record<keyof Port, ZodType>>,
+  port: Handlers<NoInfer<Port>>,
+  requests: RequestSchemas<NoInfer<Port>>,
   log: Log,
 ): Promise<IpcServer> {
-  const calls: Record<string, (request: unknown) => Promise<unknown>> = {};
-  for (const method of Object.keys(requests) as (keyof Port & string)[]) {
-    const serve = port[method] as unknown as (request: unknown) => Promise<unknown>;
-    calls[method] = async (request) => {
-      const checked = requests[method].safeParse(request);
-      if (!checked.success) {
-        const fields = checked.error.issues.map((issue) => issue.path.join('.')).join(', ');
-        throw new KeysError('malformed', `${method}: wrong ${fields || 'request'}`);
-      }
-      return serve(checked.data);
-    };
-  }
-  return ipcServer(socketPath, {
-    calls,
+  return ipcServer<Port>(socketPath, {
+    calls: validatedCalls<Port>(requests, port, describeInvalidFields),
     // The error's message may quote secrets, so only its name and location are logged.
     onFault: (error, method) =>
       log.error({ method, fault: (error as Error).name, at: stackFrames(error) }, 'fault'),

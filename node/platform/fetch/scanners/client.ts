@@ -3,8 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
-import type { ScanEnvelope, ScannerStatus, ScannerTest, ScanResponse } from './port.ts';
+import type { ScanCalls, ScanEnvelope, ScannerStatus, ScannerTest, ScanResponse } from './port.ts';
 
 const PART_BYTES = 512 * 1024;
 
@@ -22,7 +21,7 @@ export interface ScanClient {
 }
 
 export function scanClient({ fetchSocket }: Pick<Layout, 'fetchSocket'>): ScanClient {
-  const ipc = ipcClient(fetchSocket, tokenFileOf(fetchSocket));
+  const ipc = ipcClient<ScanCalls>(fetchSocket);
   return {
     async scan(scanner, message, envelope, signal) {
       const { sizeBytes } = message;
@@ -31,7 +30,7 @@ export function scanClient({ fetchSocket }: Pick<Layout, 'fetchSocket'>): ScanCl
         signal?.throwIfAborted();
         const bytes = message.slice(offset, Math.min(offset + PART_BYTES, sizeBytes));
         const response = await ipc
-          .call<ScanResponse | null>('scanPart', {
+          .call('scanPart', {
             ...common,
             offset,
             bytes,

@@ -1,4 +1,5 @@
 /** The demo mailbox: shows what left the gateway, and sends messages through it. */
+
 import { decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
 import { octetsOf } from '#domain/formats/mime/octets.ts';
@@ -11,10 +12,10 @@ import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
 import type { AttachmentInfo, MessageFile } from '#node/mail/demo/message-content.ts';
 import type { StoredMessage } from '#node/mail/demo/message-store.ts';
+import type { MailboxPort } from '#node/mail/demo/port.ts';
 import type { KnownToPartner } from '#node/mail/demo/read-as-partner.ts';
-import type { OpenedMessage } from '#node/mail/demo/start.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
+import type { Call } from '#node/platform/ipc/port.ts';
 import { SAMPLE_MESSAGES, type SampleKind } from './sample-messages.ts';
 import { type DemoDeps, type Draft, type SentMessage, submitDraft, submitMessage } from './submit-draft.ts';
 
@@ -82,18 +83,17 @@ const SOURCE_CHARS_MAX = 200_000; // More than anyone reads in the UI.
 export type MailboxService = ReturnType<typeof mailboxService>;
 
 export function mailboxService(deps: DemoDeps) {
-  const ipc = ipcClient(deps.layout.mailboxSocket, tokenFileOf(deps.layout.mailboxSocket));
-  const call = <T>(method: string, params: unknown): Promise<T> =>
-    ipc.call<T>(method, params).catch((error: Error & { code?: string }) => {
+  const ipc = ipcClient<MailboxPort>(deps.layout.mailboxSocket);
+  const call: Call<MailboxPort> = (method, params) =>
+    ipc.call(method, params).catch((error: Error & { code?: string }) => {
       if (error.code === 'no-such-mail') throw new AdminRefusal('unknown', GONE);
       if (error.code === 'not-answerable') throw new AdminRefusal('not-allowed', error.message);
       throw new AdminRefusal('unavailable', 'The mailbox is not responding.');
     });
-  const list = (): Promise<StoredMessage[]> => call('list', {});
+  const list = (): Promise<readonly StoredMessage[]> => call('list', {});
   /** Accepts the beginning of an ID. */
   const find = async (id: string): Promise<StoredMessage> => resolveShortId(id, await list(), GONE);
-  const rawOf = async ({ id }: StoredMessage): Promise<Uint8Array> =>
-    (await call<{ raw: Uint8Array }>('get', { id })).raw;
+  const rawOf = async ({ id }: StoredMessage): Promise<Uint8Array> => (await call('get', { id })).raw;
   return {
     async list(): Promise<readonly MailboxRow[]> {
       return (await list()).map(rowOf);
@@ -102,7 +102,7 @@ export function mailboxService(deps: DemoDeps) {
       const messages = await list();
       const mail = resolveShortId(id, messages, GONE);
       const known = keysKnownToRecipient(deps, mail);
-      const reading = await call<OpenedMessage>('open', { id: mail.id, known });
+      const reading = await call('open', { id: mail.id, known });
       return {
         ...mailOf(mail, await rawOf(mail)),
         reading,
@@ -112,14 +112,14 @@ export function mailboxService(deps: DemoDeps) {
     },
     /** The sanitised body as an HTML document. */
     async document(id: string): Promise<Uint8Array> {
-      return (await call<{ html: Uint8Array }>('document', { id })).html;
+      return (await call('document', { id })).html;
     },
     /** An attachment by its position or, without one, the whole message as it was sent. */
     async file(id: string, index?: number): Promise<MessageFile> {
       const mail = await find(id);
       if (index === undefined)
         return { name: 'message.eml', type: 'message/rfc822', content: await rawOf(mail) };
-      const file = await call<MessageFile | null>('attachment', { id: mail.id, index });
+      const file = await call('attachment', { id: mail.id, index });
       if (!file) throw new AdminRefusal('unknown', 'The message has no such attachment.');
       return file;
     },
@@ -143,7 +143,7 @@ export function mailboxService(deps: DemoDeps) {
     /** Has the demo recipient send an encrypted, signed reply to message `id` through the gateway. */
     async answerEncrypted({ id }: { id: string }) {
       const mail = await find(id);
-      const { raw, from, to } = await call<{ raw: Uint8Array; from: string; to: string }>('answer', {
+      const { raw, from, to } = await call('answer', {
         id: mail.id,
         known: keysKnownToRecipient(deps, mail),
       });

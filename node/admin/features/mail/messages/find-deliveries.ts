@@ -3,7 +3,8 @@
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { Deliveries } from '#node/storage/trace/deliveries.ts';
+import type { Deliveries, DeliveriesPort } from '#node/storage/trace/deliveries.ts';
+import type { SentMessagesPort } from '#node/storage/trace/sent-messages.ts';
 import { spoolIdOfTimeKey } from './build-trace.ts';
 import { clusterTraces, type GatewayResponse, type QueryGateways } from './cluster-traces.ts';
 import { sentMessages } from './sent-messages.ts';
@@ -49,11 +50,11 @@ export async function findDeliveries(queryGateways: QueryGateways, ciphertext: s
 
 export function serveDeliveries(layout: Layout, queryGateways: QueryGateways, log: Log): Promise<IpcServer> {
   const sent = sentMessages(clusterTraces(queryGateways));
-  return ipcServer(layout.deliveriesSocket, {
+  return ipcServer<DeliveriesPort & SentMessagesPort>(layout.deliveriesSocket, {
     calls: {
-      sentById: ({ spoolId }: { spoolId: string }) => sent.byId(spoolId),
+      sentById: ({ spoolId }) => sent.byId(spoolId),
       sentByTopic: sent.byTopic,
-      find({ ciphertext }: { ciphertext: string }): Promise<Deliveries> {
+      find({ ciphertext }) {
         if (!/^[0-9a-f]{64}$/.test(ciphertext))
           throw Object.assign(new Error('not a digest'), { code: 'malformed' });
         return findDeliveries(queryGateways, ciphertext);

@@ -3,6 +3,7 @@
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { WebPort } from '#node/cluster/peer/web-routes.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -39,14 +40,14 @@ export function serveTraces(
   handleAdminRequest: (query: unknown) => Promise<unknown>,
   log: Log,
 ): Promise<IpcServer> {
-  return ipcServer(layout.traceSocket, {
+  return ipcServer<WebPort>(layout.traceSocket, {
     calls: {
-      async answer({ question: query }: { question: string }): Promise<string> {
+      async answer({ question: query }) {
         const request = traceQuerySchema.safeParse(parseJsonOrNull(query));
         if (!request.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
         return JSON.stringify(await local.answer(request.data));
       },
-      waiting: ({ question: query }: { question: unknown }) => handleAdminRequest(query),
+      waiting: ({ question: query }) => handleAdminRequest(query),
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });

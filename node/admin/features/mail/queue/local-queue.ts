@@ -14,7 +14,7 @@ import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/a
 import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
 import { perform, type ServiceDeps, throwRefusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
-import type { QuarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
+import type { QuarantinePort } from '#node/mail/protect/quarantine/quarantine-port.ts';
 import { explainRoute } from '#node/mail/routing/explain-route.ts';
 import { namedRoute } from '#node/mail/routing/mailer-table.ts';
 import { IpcError } from '#node/platform/ipc/client.ts';
@@ -140,7 +140,7 @@ const partOf = (mail: ListedMessage): QueuedPart => ({
 export function localQueue(
   deps: ServiceDeps & {
     readonly journal: Pick<Journal, 'write'>;
-    readonly quarantine: QuarantineClient;
+    readonly quarantine: QuarantinePort;
     readonly traces: LocalTraces;
   },
 ) {
@@ -368,7 +368,7 @@ export function localQueue(
           'not-allowed',
           'This message has already been processed, so its structure cannot be shown.',
         );
-      return deps.quarantine.outline(holdId).catch((error: Error) => {
+      return deps.quarantine.outline({ holdId }).catch((error: Error) => {
         throw error instanceof IpcError ? readRefusal(error) : error;
       });
     },

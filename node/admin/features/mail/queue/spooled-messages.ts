@@ -115,7 +115,7 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
     known: (): SpooledMessage[] => entries(spoolIds(), () => ''),
     /** With a large backlog, each call reads some more envelopes, oldest first. */
     async list(): Promise<SpooledMessage[]> {
-      const state = spoolIds().length > 0 ? await orNull(protect.waits()) : { isPaused: false, waits: [] };
+      const state = spoolIds().length > 0 ? await orNull(protect.waits({})) : { isPaused: false, waits: [] };
       const waits = new Map(
         state?.waits.flatMap(({ reason, spoolIds: ids }) => ids.map((id) => [id, reason])),
       );

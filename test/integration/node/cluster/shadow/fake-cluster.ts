@@ -23,7 +23,6 @@ import { type Shadow, startShadow } from '#node/cluster/shadow/start-shadow.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { type IpcClient, ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import type { ClusterMember, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 
@@ -133,8 +132,8 @@ export class FakeCluster {
       isSilent: (other) => !this.#routes.has(other) || this.#cutLinks.has([node, other].sort().join(' ')),
     });
     this.#routes.set(node, shadow.routes);
-    const put = ipcClient(layout.shadowSocket, tokenFileOf(layout.shadowSocket));
-    const progress = ipcClient(layout.progressSocket, tokenFileOf(layout.progressSocket));
+    const put = ipcClient(layout.shadowSocket);
+    const progress = ipcClient(layout.progressSocket);
     const gateway = fakeGateway(node, layout, shadow, put, progress);
     this.gateways.set(node, gateway);
     this.#ends.set(node, async () => {

@@ -11,7 +11,6 @@ import type { RestartReport } from '#node/host/supervisor/supervisor-client.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
 
 it('restores the shared settings without following a symbolic link', async (t) => {
   const data = mkdtempSync(join(tmpdir(), 'sealgate-rollback-'));
@@ -31,7 +30,7 @@ it('restores the shared settings without following a symbolic link', async (t) =
       useSettings: () => {},
     },
   );
-  const client = ipcClient(layout.supervisorSocket, tokenFileOf(layout.supervisorSocket));
+  const client = ipcClient(layout.supervisorSocket);
   t.after(async () => {
     client.close();
     await server.close();

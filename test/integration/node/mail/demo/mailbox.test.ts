@@ -8,11 +8,11 @@ import { after, before, describe, it } from 'node:test';
 import MailComposer from 'nodemailer/lib/mail-composer/index.js';
 import type { MessageFile } from '#node/mail/demo/message-content.ts';
 import { createMessageStore, type StoredMessage } from '#node/mail/demo/message-store.ts';
-import { type OpenedMessage, start } from '#node/mail/demo/start.ts';
+import type { MailboxPort } from '#node/mail/demo/port.ts';
+import { start } from '#node/mail/demo/start.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
 import { freePort } from '../../../../support/free-port.ts';
@@ -31,7 +31,7 @@ describe('the mailbox', () => {
     port = await freePort();
     const settings = settingsSchema.parse({ tryOut: true, mailboxPort: port });
     running = await start({ settings, layout, log: processLog('mailbox') });
-    ipc = ipcClient(layout.mailboxSocket, tokenFileOf(layout.mailboxSocket));
+    ipc = ipcClient<MailboxPort>(layout.mailboxSocket);
   });
   after(async () => {
     ipc?.close();
@@ -68,7 +68,7 @@ describe('the mailbox', () => {
     await submit(port, { from: 'a@example.org', to: ['b@elsewhere.example'], mail: mail.toString() });
     const [newest] = await ipc.call<StoredMessage[]>('list', {});
     const request = { id: newest?.id, known: { authorities: [], openPgpKeys: [] } };
-    const { hasHtml, attachments } = await ipc.call<OpenedMessage>('open', request);
+    const { hasHtml, attachments } = await ipc.call('open', request);
     assert.ok(hasHtml);
     assert.equal(attachments.length, 1);
     assert.match(attachments[0]?.name ?? '', /^[^/]*report\.html$/);

@@ -19,7 +19,6 @@ import { readOcspResponse } from '#node/formats/crypto/x509/ocsp-response.ts';
 import { authoritySigner, issuerFor } from '#node/pki/ca/own-authority.ts';
 import { certificatePath } from '#node/pki/tls/certificate-folder.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { tokenFileOf } from '#node/platform/ipc/server.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { freePort } from '../../../../support/free-port.ts';
 import {
@@ -148,7 +147,7 @@ describe('a response about an external certificate', () => {
     assert.match(await askGateway(unknown), /leaf\.pem: unknown/);
   });
   it('is given only to the internal network', async () => {
-    const client = ipcClient(stage.layout.ocspSocket, tokenFileOf(stage.layout.ocspSocket));
+    const client = ipcClient(stage.layout.ocspSocket);
     const request = await questionAbout(people[0]!, partners.certificate);
     const { response } = await client.call<{ response: Uint8Array }>('answer', { request });
     client.close();
@@ -185,7 +184,7 @@ describe('over HTTP', () => {
 
 describe('the socket for public requests', () => {
   it('answers, and does nothing else', async () => {
-    const client = ipcClient(stage.layout.ocspSocket, tokenFileOf(stage.layout.ocspSocket));
+    const client = ipcClient(stage.layout.ocspSocket);
     try {
       const request = await questionAbout(alice, issuing);
       const { response } = await client.call<{ response: Uint8Array }>('answer', { request });

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { SocketInUse } from '#node/platform/ipc/own-socket.ts';
-import { type IpcServer, ipcServer, tokenFileOf } from '#node/platform/ipc/server.ts';
+import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import { until } from '../../../../support/gateway/until.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sealgate-ipc-'));
@@ -45,7 +45,7 @@ after(async () => {
 
 describe('processes of one gateway', () => {
   it('exchange bytes and big integers unchanged', async () => {
-    const client = ipcClient(path, tokenFileOf(path));
+    const client = ipcClient(path);
     const value = {
       bytes: new Uint8Array([1, 2, 255]),
       big: 12345678901234567890n,
@@ -61,7 +61,7 @@ describe('processes of one gateway', () => {
   });
 
   it('get errors by code, and the text of an unexpected error is not passed on', async () => {
-    const client = ipcClient(path, tokenFileOf(path));
+    const client = ipcClient(path);
     await assert.rejects(client.call('refuse', {}), { code: 'no-such-key', message: 'not today' });
     await assert.rejects(client.call('crash', {}), (error: Error & { code: string }) => {
       return error.code === 'internal' && !error.message.includes('42');
@@ -72,7 +72,7 @@ describe('processes of one gateway', () => {
   });
 
   it('stream in order, one item at a time', async () => {
-    const client = ipcClient(path, tokenFileOf(path));
+    const client = ipcClient(path);
     const got: number[] = [];
     let inside = 0;
     const stream = client.stream<number>('count', { to: 50 }, async (n) => {
@@ -103,7 +103,7 @@ describe('processes of one gateway', () => {
   it('take over a stale socket, but never one that is in use', async () => {
     const service = { calls: { who: () => 'second' }, onFault: () => {} };
     await assert.rejects(ipcServer(path, service), SocketInUse);
-    const client = ipcClient(path, tokenFileOf(path));
+    const client = ipcClient(path);
     assert.equal(await client.call('echo', 1), 1);
     client.close();
     const stale = join(folder, 'stale.sock');
@@ -111,7 +111,7 @@ describe('processes of one gateway', () => {
     spawnSync(process.execPath, ['-e', killed]);
     assert.ok(existsSync(stale));
     const next = await ipcServer(stale, service);
-    const asking = ipcClient(stale, tokenFileOf(stale));
+    const asking = ipcClient(stale);
     assert.equal(await asking.call('who', {}), 'second');
     asking.close();
     await next.close();
@@ -122,7 +122,7 @@ describe('processes of one gateway', () => {
     const lost = join(folder, 'lost.sock');
     const service = { calls: { who: () => 'first' }, onFault: () => {} };
     const first = await ipcServer(lost, service);
-    const under = ipcClient(lost, tokenFileOf(lost));
+    const under = ipcClient(lost);
     assert.equal(await under.call('who', {}), 'first');
     // Like a program that takes the path without checking, and removes it on exit.
     rmSync(lost);
@@ -131,7 +131,7 @@ describe('processes of one gateway', () => {
     await new Promise((resolve) => intruder.close(resolve));
     assert.equal(await under.call('who', {}), 'first');
     const anew = async (): Promise<boolean> => {
-      const client = ipcClient(lost, tokenFileOf(lost));
+      const client = ipcClient(lost);
       return client.call('who', {}).then(
         (who) => {
           client.close();

@@ -7,7 +7,7 @@ import { encodeCanonical, hashOf } from '#consensus/event-codec.ts';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { ed25519PublicKey, verifySignature } from '#consensus/signing.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
-import { ipcServer, tokenFileOf } from '#node/platform/ipc/server.ts';
+import { ipcServer } from '#node/platform/ipc/server.ts';
 import { ledgerClient } from '#node/storage/ledger/client.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { SNAPSHOT_BYTES_MAX } from '#node/storage/ledger/port.ts';
@@ -42,7 +42,7 @@ describe('the ledger over its socket', () => {
   it('is understood by a process of an earlier version, and understands its ledger', async () => {
     const { first } = await ledger.client().append([draft('thing/9')], { stream: 'thing/9', version: 0 });
     const { ledgerSocket, root } = ledger.layout;
-    const earlier = ipcClient(ledgerSocket, tokenFileOf(ledgerSocket));
+    const earlier = ipcClient(ledgerSocket);
     const events = await earlier.call<StoredEvent[]>('read', { from: first, limit: 1 });
     const pieces: unknown[] = [];
     await earlier.stream('readStream', { stream: 'thing/9' }, (piece) => void pieces.push(piece)).done;

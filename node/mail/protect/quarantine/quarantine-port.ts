@@ -1,0 +1,25 @@
+/** The calls that `web` makes to `protect` about quarantined, spooled and archived messages. */
+import type { MailOutline } from '#domain/mail/mail-outline.ts';
+import type { MessagePreview } from '#domain/mail/message-preview.ts';
+import type { Methods } from '#node/platform/ipc/port.ts';
+import type { ArchiveCalls } from '../archive/archive-calls.ts';
+import type { SpoolCalls } from '../spool/spool-commands.ts';
+import type { PreviewRequest } from './preview-gate.ts';
+
+export interface QuarantinePort extends SpoolCalls, ArchiveCalls {
+  outline(request: { holdId: string }): Promise<MailOutline>;
+  preview(request: PreviewRequest): Promise<MessagePreview>;
+}
+
+export const QUARANTINE_METHODS: Methods<QuarantinePort> = {
+  outline: true,
+  preview: true,
+  waits: true,
+  envelopes: true,
+  retry: true,
+  withdraw: true,
+  queueSystemMail: true,
+  putArchived: true,
+  decryptArchived: true,
+  getDecrypted: true,
+};
