@@ -31,7 +31,12 @@ module.exports = {
     { name: 'no-cycle', severity: 'error', from: {}, to: { circular: true } },
     ...layerRules,
     only('domain-is-pure', 'domain', ['domain']),
-    only('consensus-knows-bytes', 'consensus', ['consensus']),
+    {
+      name: 'consensus-knows-bytes',
+      severity: 'error',
+      from: { path: '^consensus/' },
+      to: { path: '^(node|domain|projections|admin-ui|test)/', pathNot: '^domain/kernel/lock\\.ts$' },
+    },
     only('projections-fold-domain', 'projections', ['projections', 'domain']),
     only('node-not-ui', 'node', ['node', 'consensus', 'domain', 'projections']),
     {

@@ -9,6 +9,7 @@
  */
 import { type FileHandle, open, readFile, rename } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { Lock } from '#domain/kernel/lock.ts';
 import { readIfExists, syncFolder } from './files.ts';
 import { decodeState, encodeState, type LogState, STATE_BYTES } from './log-state.ts';
 
@@ -56,7 +57,7 @@ export class HeadFile {
   readonly #file: FileHandle;
   /** The slot to write next, which is never the one with the newest state. */
   #slot: 0 | 1;
-  #writes: Promise<void> = Promise.resolve();
+  readonly #writes = new Lock();
   #deferred: { state: LogState; timer: NodeJS.Timeout } | null = null;
   #failure: { error: unknown } | null = null;
 
@@ -89,11 +90,12 @@ export class HeadFile {
 
   /** Resolves when the state is on stable storage. */
   write(state: LogState): Promise<void> {
-    const written = this.#writes.then(() => this.#writeSlot(state));
-    this.#writes = written.catch((error) => {
-      this.#failure ??= { error };
-    });
-    return written;
+    return this.#writes.run(() =>
+      this.#writeSlot(state).catch((error) => {
+        this.#failure ??= { error };
+        throw error;
+      }),
+    );
   }
 
   async #writeSlot(state: LogState): Promise<void> {
@@ -125,7 +127,7 @@ export class HeadFile {
       this.#deferred = null;
       void this.write(state).catch(() => {});
     }
-    await this.#writes;
+    await this.#writes.idle();
     this.throwIfFailed();
   }
 

@@ -13,6 +13,7 @@
 import { statfsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Lock } from '#domain/kernel/lock.ts';
 import { markClosed, markOpen } from './clean-close.ts';
 import { checkedEvent, damaged } from './event-codec.ts';
 import { LogError, type Position, type StoredEvent } from './event-log.ts';
@@ -64,7 +65,7 @@ export class LevelStore {
   #state: LogState = EMPTY_STATE;
   #damage: Damage | null = null;
   #failure: Failure | null = null;
-  #writing: Promise<unknown> = Promise.resolve();
+  readonly #writing = new Lock();
   #waiters: (() => void)[] = [];
   #redactions = new RedactionCheck('new-events');
   #lastRedaction: Position = 0n;
@@ -162,9 +163,7 @@ export class LevelStore {
 
   /** Runs between two writes. */
   exclusive<T>(run: () => Promise<T>): Promise<T> {
-    const done = this.#writing.then(run);
-    this.#writing = done.catch(() => {});
-    return done;
+    return this.#writing.run(run);
   }
 
   /** Reads and verifies the event at a position within the log. */
@@ -236,7 +235,7 @@ export class LevelStore {
 
   async close(): Promise<void> {
     this.#isOpen = false;
-    await this.#writing;
+    await this.#writing.idle();
     await this.#headFile?.close();
     await this.db.close();
     await markClosed(this.#options.folder);

@@ -4,7 +4,7 @@
  * A call that was definitely not applied is retried on the next member until it times out. A write that may have been
  * applied is never resent here: the caller must check the outcome first.
  */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { QuorumError } from '../key-value-quorum.ts';
 import { type ClientCredentials, Endpoint } from './endpoint.ts';
 import type { Method } from './method.ts';
@@ -72,7 +72,7 @@ export class EndpointSet {
         }
       }
       const remainingMs = endMs - performance.now();
-      if (remainingMs > 0) await pause(Math.min(NEXT_ROUND_MS, remainingMs));
+      if (remainingMs > 0) await sleep(Math.min(NEXT_ROUND_MS, remainingMs));
     }
   }
 

@@ -3,6 +3,8 @@
  * it arrives first from the tail or from our own append. Writes are serialised, and the key ring sees each before the
  * next is examined.
  */
+
+import { Lock } from '#domain/kernel/lock.ts';
 import type { SealedEvent, StreamVersions } from '../event-group.ts';
 import type { StoredEvent } from '../event-log.ts';
 import type { ReplicaStore } from './replica-store.ts';
@@ -13,7 +15,7 @@ export class Applier {
   readonly #store: ReplicaStore;
   readonly #versions: StreamVersions;
   readonly #onStored: OnStored;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #lock = new Lock();
 
   constructor(store: ReplicaStore, versions: StreamVersions, onStored: OnStored) {
     this.#store = store;
@@ -23,14 +25,12 @@ export class Applier {
 
   /** Takes verified, contiguous events. They are durable locally once resolved. Rejects with the store's LogError. */
   apply(events: readonly SealedEvent[]): Promise<void> {
-    const done = this.#queue.then(() => this.#write(events));
-    this.#queue = done.catch(() => {});
-    return done;
+    return this.#lock.run(() => this.#write(events));
   }
 
   /** Resolves when all events submitted so far are stored or rejected. */
   async idle(): Promise<void> {
-    await this.#queue;
+    await this.#lock.idle();
   }
 
   async #write(events: readonly SealedEvent[]): Promise<void> {

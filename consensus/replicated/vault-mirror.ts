@@ -6,6 +6,8 @@
  * A local entry is erased only if a signed erasure names it. An entry that is merely missing from the quorum is
  * restored there.
  */
+
+import { Lock } from '#domain/kernel/lock.ts';
 import type { LogClock } from '../checkpoints.ts';
 import { LogError } from '../event-log.ts';
 import { type KeyValue, prefixEnd, QuorumError, type Watch, type WatchChange } from '../key-value-quorum.ts';
@@ -37,7 +39,7 @@ export interface MirrorPorts extends VaultPorts {
 export class VaultMirror {
   readonly #ports: MirrorPorts;
   #watch: Watch | null = null;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #lock = new Lock();
   #cancel: (() => void) | null = null;
   #closed = false;
   #tamperWarning = '';
@@ -62,7 +64,7 @@ export class VaultMirror {
     this.#closed = true;
     this.#cancel?.();
     this.#watch?.stop();
-    await this.#queue;
+    await this.#lock.idle();
   }
 
   async #compareAndFollow(): Promise<void> {
@@ -224,9 +226,8 @@ export class VaultMirror {
     return (await this.#ports.local.get(localName(erasure)!)) !== null;
   }
 
-  #serially(run: () => Promise<void>): Promise<void> {
-    const done = this.#queue.then(run);
-    this.#queue = done;
-    return done;
+  /** Expected errors are handled in `run`. Any other is a bug, which `async` turns into an unhandled rejection. */
+  async #serially(run: () => Promise<void>): Promise<void> {
+    await this.#lock.run(run);
   }
 }

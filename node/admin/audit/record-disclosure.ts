@@ -10,7 +10,6 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import {
   type DescribedDisclosure,
   type Disclosure,
@@ -22,6 +21,7 @@ import { formatOf, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/lo
 import { type AddressReplacer, mapStrings, replaceAddresses } from '#domain/users/erasure/mentions.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import {
   appendWithRetry,
   type CommandMeta,
@@ -81,7 +81,7 @@ export async function recordDisclosure(
   const isSearch = details.type === 'TracesSearched';
   const type = isSearch ? 'DataExported' : details.type;
   const pending = { disclosure: { ...details, type, at: meta.atMs }, isSearch, meta };
-  if (await Promise.race([tryAppend(ports, pending), wait(TIMEOUT_MS, false, { ref: false })])) return;
+  if (await withTimeout(tryAppend(ports, pending), TIMEOUT_MS)) return;
   // `web` must be able to read the file even if root ran the command. The folder's permissions keep others out.
   writeDurable(join(ports.layout.web, `unrecorded-${meta.requestId}.json`), JSON.stringify(pending), 0o644);
 }

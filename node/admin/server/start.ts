@@ -1,5 +1,6 @@
 /** The `web` process: the admin UI and the admin API, over HTTP for browsers and over a Unix socket for the CLI. */
 
+import { Lock } from '#domain/kernel/lock.ts';
 import { clearJobFolder } from '#node/admin/backup/job-process.ts';
 import { codeClaims } from '#node/admin/features/access/operators/code-claims.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
@@ -38,7 +39,6 @@ import { validateClient } from '#node/pki/revocation/client.ts';
 import { watchClock } from '#node/platform/clock/clock-watch.ts';
 import { timeZoneOf } from '#node/platform/config/time-zone.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
@@ -109,7 +109,7 @@ export const start: StartProcess = async (context) => {
   const baseDeps = { ...deps, fetch, readings: readings(), alertMonitor, backups, address };
   const outbox = shutdown.add(sessionOutbox(baseDeps, localStore(layout, 'sessions', log)));
   const codes = codeClaims({ ...deps, cluster, others }, localStore(layout, 'used-codes', log));
-  const removalDeps = { ...deps, traces, alertMonitor, oneAtATime: concurrencyLimit(1) };
+  const removalDeps = { ...deps, traces, alertMonitor, removalLock: new Lock() };
   const sources = {
     ...baseDeps,
     outbox,

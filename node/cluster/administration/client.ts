@@ -5,9 +5,9 @@
 
 import { type IpcStream, ipcClient } from '#node/platform/ipc/client.ts';
 import type { Call } from '#node/platform/ipc/port.ts';
+import { pause } from '#node/platform/runtime/pause.ts';
 import {
   LEDGER_WAIT_MS,
-  pause,
   RETRY_MAX_MS,
   RETRY_MIN_MS,
   retryWhileDisconnected,

@@ -6,11 +6,11 @@
  */
 import { z } from 'zod';
 import { LogError, type LogStatus, type NewEvent, type Position } from '#consensus/event-log.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import {
   asStoredEvent,
   JOURNAL_BYTES_MAX,
@@ -61,7 +61,7 @@ export interface OpenJournal extends OfflinePort {
 
 export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }: JournalDeps): OpenJournal {
   const file = new SyncedLines(layout.offlineJournal);
-  const serialised = concurrencyLimit(1);
+  const lock = new Lock();
   let journal = emptyJournal();
   let aside: readonly Journal[] = [];
   const all = (): Journal[] => [...aside, journal];
@@ -128,16 +128,16 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
       }
       contactMs = now;
     },
-    read: () => serialised(async () => contentsOf(journal)[0] ?? null),
-    readAside: () => serialised(async () => aside.flatMap(contentsOf)),
+    read: () => lock.run(async () => contentsOf(journal)[0] ?? null),
+    readAside: () => lock.run(async () => aside.flatMap(contentsOf)),
     addChange: (batch, base) =>
-      serialised(async () => {
+      lock.run(async () => {
         if (journal.changes.has(batch[0]?.id ?? '')) return;
         const events = batch.map((event) => ({ ...event, payload: Buffer.from(event.payload).toString() }));
         await add({ base: String(base), generation: log.status().generation, events });
       }),
     addDataKey: (key) =>
-      serialised(async () => {
+      lock.run(async () => {
         const existing = journal.dataKeys.get(key.owner);
         if (existing) return existing;
         const wrapped = Buffer.from(key.wrapped).toString('base64url');
@@ -157,26 +157,26 @@ export function openOfflineJournal({ layout, limitMs, log, isSupported, nowMs }:
       return [...recorded, ...missing.map((event, i) => asStoredEvent(event, 0n, recorded.length + i + 1))];
     },
     clear: (entries) =>
-      serialised(async () => {
+      lock.run(async () => {
         if (entries !== journal.changes.size + journal.dataKeys.size) return false;
         await file.rewrite(aside.flatMap(({ lines }) => lines));
         journal = emptyJournal();
         return true;
       }),
     setAside: () =>
-      serialised(async () => {
+      lock.run(async () => {
         if (journal.base === null) return;
         const line: Line = { setAside: true };
         await file.append(line);
         remember(line);
       }),
     clearAside: (id) =>
-      serialised(async () => {
+      lock.run(async () => {
         const kept = aside.filter((one) => contentsOf(one).some((contents) => journalId(contents) !== id));
         await file.rewrite([...kept, journal].flatMap(({ lines }) => lines));
         aside = kept;
       }),
-    close: () => serialised(() => file.close()),
+    close: () => lock.run(() => file.close()),
   };
 }
 

@@ -9,6 +9,7 @@ import type { LocalLog } from '#consensus/local-log.ts';
 import { encodeRecordList } from '#consensus/record-list.ts';
 import { redactEvents } from '#consensus/redact-events.ts';
 import { isRedaction } from '#consensus/redaction.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import type { ClusterAdministration, ClusterCalls, OpenedLedger } from '#node/cluster/administration/port.ts';
 import type { Handlers, Request } from '#node/platform/ipc/port.ts';
 import type { FaultListener, IpcService } from '#node/platform/ipc/server.ts';
@@ -42,15 +43,13 @@ type Push = (chunk: WireChunk) => Promise<void>;
  * result is stale.
  */
 function coalesced<T>(call: () => Promise<T>): () => Promise<T> {
-  let last: Promise<unknown> = Promise.resolve();
+  const lock = new Lock();
   let next: Promise<T> | null = null;
   return () => {
-    if (next !== null) return next;
-    next = last.then(() => {
+    next ??= lock.run(() => {
       next = null;
       return call();
     });
-    last = next.catch(() => {});
     return next;
   };
 }

@@ -8,7 +8,7 @@
 import { constants, createReadStream, existsSync, mkdirSync, rmSync, watch, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -102,7 +102,7 @@ export function replicateConversations({
     try {
       for (const name of pending) {
         pending.delete(name);
-        if (await sendFile(target, name)) await delay(BATCH_MS);
+        if (await sendFile(target, name)) await sleep(BATCH_MS);
       }
       target.isFailing = false;
     } catch (error) {
@@ -113,7 +113,7 @@ export function replicateConversations({
         );
       target.isFailing = true;
       target.sizes = null;
-      await delay(BATCH_MS);
+      await sleep(BATCH_MS);
     }
     target.isSending = false;
   }

@@ -8,9 +8,9 @@ import type { DrainState } from '#node/cluster/shadow/drain-protocol.ts';
 import { UNCOPIED_TIMEOUT_MS, type Uncopied } from '#node/cluster/shadow/uncopied.ts';
 import type { ForwardingPort } from '#node/pki/keys/forwarding-port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { within } from '#node/platform/fetch/within.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import type { Method, Request } from '#node/platform/ipc/port.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { Probe } from './probes.ts';
 
 /** Timeout for trace queries. A page must not wait long for a gateway that is down. */
@@ -52,9 +52,9 @@ export function othersClient(layout: Layout): OthersClient {
     params: Request<OthersPort[Name]>,
     limitMs: number,
   ) =>
-    within(
-      limitMs + MARGIN_MS,
+    withTimeout(
       ipc.call(method, params).catch(() => null),
+      limitMs + MARGIN_MS,
     );
   return {
     trace: (node, query, withinMs = PEER_QUERY_TIMEOUT_MS) =>

@@ -11,6 +11,7 @@
 
 import { mkdirSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
+import { Lock } from '#domain/kernel/lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -69,14 +70,8 @@ export interface Adoption {
 export function adoption(ports: AdoptionPorts): Adoption {
   const { layout, store, notesOf, log } = ports;
   let ready: Promise<FolderSync> | null = null;
-  let last: Promise<unknown> = Promise.resolve();
-
-  /** Serialised, because a repeated request must not move a message that is being moved. */
-  function serially<T>(run: () => Promise<T>): Promise<T> {
-    const result = last.then(run);
-    last = result.catch(() => {});
-    return result;
-  }
+  /** A repeated request must not move a message that is being moved. */
+  const moving = new Lock();
 
   const copyIdsOf = (owner: string, epoch: number): ReadonlySet<string> =>
     store.epochsOf(owner).find((one) => one.epoch === epoch)?.ids ?? new Set();
@@ -145,11 +140,11 @@ export function adoption(ports: AdoptionPorts): Adoption {
     async adopt(owner, epoch, state) {
       const ids = await adoptable(owner, epoch, state);
       if (ids.length === 0) return;
-      const messages = await serially(() => moveAdmitted(owner, epoch, ids, state.epoch));
+      const messages = await moving.run(() => moveAdmitted(owner, epoch, ids, state.epoch));
       if (messages > 0) log.warn({ owner, epoch, mails: messages }, 'messages of another gateway adopted');
     },
     take: (owner, ids) =>
-      serially(async () => {
+      moving.run(async () => {
         for (const { epoch, ids: held } of store.epochsOf(owner)) {
           for (let tries = 0; tries < ADMIT_TRIES && ids.some((id) => held.has(id)); tries++) {
             if (tries > 0) await wait(ADMIT_PAUSE_MS);
@@ -164,7 +159,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
         return taken;
       }),
     async close() {
-      await last;
+      await moving.idle();
       await (await ready)?.close();
     },
   };

@@ -11,6 +11,7 @@
  * The call rejects only if `body` throws. `onDeposed` is called when a holder reports that the epoch is over.
  */
 import type { Readable } from 'node:stream';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { PeerClient, PeerError } from '#node/cluster/peer/link/peer-client.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { type CopyRequest, copyRequests } from './copy-requests.ts';
@@ -145,7 +146,7 @@ export function copyMaker(ports: CopyMakerPorts): CopyMaker {
         if (node === undefined) {
           if (purpose === 'repair' || (purpose === 'prefer' && holders.length === 0)) break;
           tried.clear();
-          await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+          await sleep(PAUSE_MS);
           continue;
         }
         tried.add(node);

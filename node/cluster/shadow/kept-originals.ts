@@ -9,6 +9,7 @@
  */
 import { existsSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { Lock } from '#domain/kernel/lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
@@ -35,7 +36,7 @@ export function retainedOriginals({ spoolKept, spoolSpare }: Layout, log: Log): 
   const released: string[] = [];
   let serial = 0;
   let timer: NodeJS.Timeout | null = null;
-  let flushing = Promise.resolve();
+  const flushing = new Lock();
 
   async function recycle(paths: readonly string[]): Promise<void> {
     try {
@@ -51,7 +52,7 @@ export function retainedOriginals({ spoolKept, spoolSpare }: Layout, log: Log): 
     clearTimeout(timer);
     timer = null;
     const paths = released.splice(0);
-    flushing = flushing.then(() => recycle(paths));
+    void flushing.run(() => recycle(paths));
   }
 
   return {
@@ -70,7 +71,7 @@ export function retainedOriginals({ spoolKept, spoolSpare }: Layout, log: Log): 
     },
     async stop() {
       flush();
-      await flushing;
+      await flushing.idle();
       recycler.stop();
     },
   };

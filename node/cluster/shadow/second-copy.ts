@@ -7,6 +7,7 @@
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcClient, ipcClient } from '#node/platform/ipc/client.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { SpoolingHook } from '#node/storage/spool/incoming-mail.ts';
 import { SpoolError } from '#node/storage/spool/spool-writer.ts';
 import type { CopyReply, CopyRequest, ShadowCalls } from './local-wire.ts';
@@ -47,7 +48,8 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
     accepting: () => policy.current()?.accepting ?? true,
     async lacksHolder() {
       if (policy.current()?.shadow !== 'require') return false;
-      return within(QUERY_TIMEOUT_MS, peer.call('lacksHolder', null), true);
+      const lacksHolder = peer.call('lacksHolder', null).catch(() => true);
+      return withTimeout(lacksHolder, QUERY_TIMEOUT_MS, () => true);
     },
     async isReady() {
       if (policy.current() === null) return true;
@@ -77,17 +79,9 @@ export function secondCopy(layout: Layout, node: string, log: Log): SecondCopy {
  * durably. Never rejects: if `peer` is down or times out, the outcome is `none`.
  */
 function requestCopy(peer: IpcClient<ShadowCalls>, request: CopyRequest): Promise<CopyReply['outcome']> {
-  const outcome = peer.call('copy', request).then((reply) => reply.outcome);
-  return within(COPY_TIMEOUT_MS + request.sizeBytes / COPY_BYTES_PER_MS, outcome, 'none');
-}
-
-/** Resolves with `fallback` if the call fails or times out. */
-async function within<T>(timeoutMs: number, call: Promise<T>, fallback: T): Promise<T> {
-  const timeout = Promise.withResolvers<T>();
-  const timer = setTimeout(timeout.resolve, timeoutMs, fallback);
-  try {
-    return await Promise.race([call.catch(() => fallback), timeout.promise]);
-  } finally {
-    clearTimeout(timer);
-  }
+  const outcome = peer.call('copy', request).then(
+    (reply) => reply.outcome,
+    () => 'none' as const,
+  );
+  return withTimeout(outcome, COPY_TIMEOUT_MS + request.sizeBytes / COPY_BYTES_PER_MS, () => 'none');
 }

@@ -6,6 +6,8 @@
  * voter has decided which of the two keeps it (standby-check.ts). A voter that has never asked, because it runs an
  * earlier release, would not learn of a takeover and is not taken over.
  */
+
+import { Lock } from '#domain/kernel/lock.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import type { ShadowCounts } from './counts-file.ts';
@@ -67,7 +69,7 @@ export class StandbyTakeover {
   #dueAtMs = 0;
   /** The last list sent to each owner. A decision about an earlier one is ignored. */
   readonly #rounds = new Map<string, string>();
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #lock = new Lock();
   #isAdopting = false;
 
   constructor(ports: StandbyTakeoverPorts) {
@@ -133,7 +135,8 @@ export class StandbyTakeover {
     if (Math.abs(dueAtMs - this.#dueAtMs) > STEP_MS_MAX) this.#dueAtMs = dueAtMs; // Jitter would rewrite the counts.
     if (this.#isAdopting) return;
     this.#isAdopting = true;
-    this.#serially(() => this.#adopt())
+    this.#lock
+      .run(() => this.#adopt())
       .catch((error: Error) => log.warn({ error: error.message }, 'takeover did not succeed yet'))
       .finally(() => {
         this.#isAdopting = false;
@@ -162,7 +165,7 @@ export class StandbyTakeover {
   respond(owner: string, { epoch, yourEpoch, decision }: UnclaimedRequest): Promise<UnclaimedResponse> {
     const { notesOf, statesOf, giveBack, settledEpoch, isOutdated, newRound, afterMs } = this.#ports;
     this.heardFrom(owner);
-    return this.#serially(async () => {
+    return this.#lock.run(async () => {
       const notes = notesOf(owner);
       await notes.noteOwnerChecks();
       if (decision && decision.round === this.#rounds.get(owner) && !isOutdated(owner, epoch)) {
@@ -196,12 +199,6 @@ export class StandbyTakeover {
 
   /** Resolves when the work in progress has ended. */
   async close(): Promise<void> {
-    await this.#last;
-  }
-
-  #serially<T>(run: () => Promise<T>): Promise<T> {
-    const result = this.#last.then(run);
-    this.#last = result.catch(() => {});
-    return result;
+    await this.#lock.idle();
   }
 }

@@ -1,5 +1,6 @@
 /** Reads a PDF with PDF.js: pages, form fields, annotations, bookmarks and attached files. Nothing is drawn or executed. */
 import type { PDFDocumentProxy, PDFPageProxy, TextItem } from 'unpdf/pdfjs';
+import { Lock } from '#domain/kernel/lock.ts';
 import { isPicturePage } from './pdf-pictures.ts';
 import { attempt, type Reading, SCAN_CHARACTERS, Unreadable } from './reading.ts';
 
@@ -16,12 +17,12 @@ interface Annotation {
 }
 
 /** Warnings go to the global console, so only one PDF is open at a time. */
-let previous: Promise<unknown> = Promise.resolve();
+const consoleLock = new Lock();
 
 export async function readPdf(bytes: Buffer, reading: Reading): Promise<void> {
   const files: Buffer[] = [];
   const read = reading.onlyFiles ? readFiles : readContent;
-  const turn = previous.then(async () => {
+  await consoleLock.run(async () => {
     const { warn } = console;
     console.warn = (message: unknown): void => {
       if (LOST_TEXT.test(String(message))) reading.unreadable('damaged');
@@ -32,8 +33,6 @@ export async function readPdf(bytes: Buffer, reading: Reading): Promise<void> {
       console.warn = warn;
     }
   });
-  previous = turn.catch(() => {});
-  await turn;
   if (!bytes.subarray(-64 * 1024).includes('%%EOF')) reading.unreadable('damaged');
   for (const file of files) await reading.readFile(file);
 }

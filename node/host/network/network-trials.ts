@@ -5,6 +5,7 @@
  * deadline uses the monotonic clock. Neither a reboot nor a wrong clock can therefore make a trial permanent.
  */
 import { join } from 'node:path';
+import { Lock } from '#domain/kernel/lock.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -34,7 +35,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
   #stage: Trial['stage'] = 'undoing';
   #untilMs = 0;
   #timer: NodeJS.Timeout | undefined;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #lock = new Lock();
 
   constructor(root: string, log: Log) {
     this.#root = root;
@@ -50,7 +51,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
   }
 
   begin({ id, change, seconds }: Parameters<NetworkDaemon['begin']>[0]): Promise<void> {
-    return this.#serialise(async () => {
+    return this.#lock.run(async () => {
       if (this.#state.open)
         throw new NetworkRefusal('Another change is awaiting confirmation. Keep it or revert it first.');
       const { forward, back } = await planChange(this.#root, change);
@@ -73,7 +74,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
   }
 
   keep({ id }: { id: string }): Promise<void> {
-    return this.#serialise(async () => {
+    return this.#lock.run(async () => {
       this.#requireOpenTrial(id);
       if (this.#stage !== 'waits')
         throw new NetworkRefusal('The change is not in effect yet. Wait a moment.');
@@ -82,7 +83,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
   }
 
   undo({ id }: { id: string }): Promise<void> {
-    return this.#serialise(async () => {
+    return this.#lock.run(async () => {
       this.#requireOpenTrial(id);
       this.#stage = 'undoing';
       this.#schedule(RESPONSE_GRACE_MS, () => this.#undo('asked'));
@@ -91,7 +92,7 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
 
   /** Rolls back an open trial. Called at start-up and shutdown, because nothing else supervises it. */
   interrupt(): Promise<void> {
-    return this.#serialise(() => this.#undo('interrupted'));
+    return this.#lock.run(() => this.#undo('interrupted'));
   }
 
   #requireOpenTrial(id: string): void {
@@ -137,15 +138,9 @@ export class NetworkTrials implements Omit<NetworkDaemon, 'state' | 'power'> {
   #schedule(waitMs: number, work: () => Promise<void>): void {
     clearTimeout(this.#timer);
     const timer = setTimeout(
-      () => void this.#serialise(async () => (this.#timer === timer ? work() : undefined)),
+      () => void this.#lock.run(async () => (this.#timer === timer ? work() : undefined)),
       waitMs,
     );
     this.#timer = timer;
-  }
-
-  #serialise(work: () => Promise<void>): Promise<void> {
-    const done = this.#queue.then(work);
-    this.#queue = done.catch(() => {}); // The caller receives the error.
-    return done;
   }
 }

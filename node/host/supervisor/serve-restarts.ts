@@ -2,6 +2,7 @@
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
+import { Lock } from '#domain/kernel/lock.ts';
 import { settingsFileOf } from '#node/platform/config/edit-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
@@ -115,7 +116,7 @@ export async function serveRestarts(
   const { layout, log } = context;
   let closed = false;
   let last: RestartReport | null = null;
-  let queue: Promise<unknown> = supervised.started;
+  const restarting = new Lock();
   const { read, outdated, renew } = restarter(context, supervised, () => closed);
 
   async function restart(
@@ -155,8 +156,8 @@ export async function serveRestarts(
 
   const enqueue = (select: Selection, rollback?: Rollback): Promise<RestartResponse> =>
     new Promise((notify) => {
-      queue = queue
-        .then(() => restart(select, notify, rollback))
+      restarting
+        .run(() => supervised.started.then(() => restart(select, notify, rollback)))
         .catch((error: Error) => {
           log.error({ error: error.message }, 'restart failed');
           notify({ kind: 'refused', problem: error.message });

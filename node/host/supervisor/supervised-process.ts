@@ -8,6 +8,7 @@
 import type { Settings } from '#node/platform/config/settings.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { STOP_WAIT_MS } from '#node/platform/runtime/started-by.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { isPackaged } from '#node/platform/runtime/unit.ts';
 import { forwardLog } from '#node/platform/syslog/forward-log.ts';
 import { type Launched, launchChild, launchUnit } from './launch.ts';
@@ -90,14 +91,13 @@ export function supervisedProcess(
       backoffMs = BACKOFF_MIN_MS;
       const { promise, resolve } = Promise.withResolvers<string | null>();
       let problem = 'It is not ready after a minute. The log says why.';
-      const timeout = setTimeout(() => resolve(problem), READY_WAIT_MS);
       notify = (notification) => {
         if (notification === 'ready') return resolve(null);
         problem = String(notification.problem);
         if (!keepRetrying) resolve(problem);
       };
       launch(initialSettings ?? null);
-      return promise.finally(() => clearTimeout(timeout));
+      return withTimeout(promise, READY_WAIT_MS, () => problem);
     },
     async stop() {
       isSupervised = false;

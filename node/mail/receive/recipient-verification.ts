@@ -7,6 +7,7 @@
  * `unsure` and the message is accepted: an internal fault must not reject mail.
  */
 
+import { Lock } from '#domain/kernel/lock.ts';
 import type { DestinationSpec, RouteOf } from '#node/mail/routing/mailer-table.ts';
 import type { ProbeSession } from '#node/mail/smtp-client/probe-session.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
@@ -33,7 +34,7 @@ const CACHE_ENTRIES_MAX = 50_000;
 /** Probes to a server are serialised. */
 interface Server {
   session: ProbeSession | null;
-  last: Promise<unknown>;
+  readonly lock: Lock;
   backoffUntilMs: number;
   idle: NodeJS.Timeout | undefined;
 }
@@ -59,11 +60,9 @@ export function recipientVerifier(
     const server = serverOf(spec.key);
     if (performance.now() < server.backoffUntilMs) return 'unsure';
     const queuedAtMs = performance.now();
-    const pending = server.last.then(() =>
+    const outcome = await server.lock.run(() =>
       performance.now() - queuedAtMs > QUEUED_MS_MAX ? 'unsure' : runProbe(server, spec, address),
     );
-    server.last = pending;
-    const outcome = await pending;
     if (outcome !== 'unsure')
       cache.set(key, outcome, { ttl: outcome === 'taken' ? POSITIVE_TTL_MS : NEGATIVE_TTL_MS });
     return outcome;
@@ -72,7 +71,7 @@ export function recipientVerifier(
   function serverOf(key: string): Server {
     const known = servers.get(key);
     if (known) return known;
-    const result: Server = { session: null, last: Promise.resolve(), backoffUntilMs: 0, idle: undefined };
+    const result: Server = { session: null, lock: new Lock(), backoffUntilMs: 0, idle: undefined };
     servers.set(key, result);
     return result;
   }

@@ -4,7 +4,8 @@
  * The command is journaled first, so it survives a restart. Deliveries that have not begun are withdrawn. A running SMTP
  * transaction is not interrupted, because the next hop may already have accepted the message.
  */
-import { setTimeout as wait } from 'node:timers/promises';
+
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CommandOutcome } from '#node/storage/queue/queue-command.ts';
 import type { Cancellation, QueuedState } from '#node/storage/queue/queue-state.ts';
 import { spoolIdOf } from '#node/storage/spool/spool-id.ts';
@@ -111,8 +112,10 @@ async function outcomeOf(
   { queueId, act, affected, attempt }: Pending,
   ended: Promise<void>,
 ): Promise<CommandOutcome> {
-  const timeout = wait(TRANSACTION_WAIT_MS, false, { ref: false });
-  const hasEnded = await Promise.race([ended.then(() => true), timeout]);
+  const hasEnded = await withTimeout(
+    ended.then(() => true),
+    TRANSACTION_WAIT_MS,
+  );
   const addresses = new Set(affected);
   if (attempt?.recipients.some(({ state, address }) => state === 'delivered' && addresses.has(address)))
     return 'too-late';

@@ -9,6 +9,7 @@ import { connect, isIP, isIPv6, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { LRUCache } from 'lru-cache';
 import type { Settings } from '#node/platform/config/settings.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type DeliveryResult, localResult } from './delivery-result.ts';
 import { NO_REQUIREMENT, type TlsRequirement } from './tls/tls-requirement.ts';
 
@@ -160,15 +161,10 @@ export function hostAddresses(resolveHost: LookUp = systemLookup, timeoutMs = LO
     return result;
   }
 
-  return async (host) => {
-    let timer: NodeJS.Timeout | undefined;
-    const fallback = new Promise<string[]>((resolve, reject) => {
-      timer = setTimeout(() => {
-        const known = last.get(host);
-        if (known) resolve(known);
-        else reject(Object.assign(new Error('no response from DNS'), { code: 'EAI_AGAIN' }));
-      }, timeoutMs);
+  return async (host) =>
+    withTimeout(sharedLookup(host), timeoutMs, () => {
+      const known = last.get(host);
+      if (known) return known;
+      throw Object.assign(new Error('no response from DNS'), { code: 'EAI_AGAIN' });
     });
-    return Promise.race([sharedLookup(host), fallback]).finally(() => clearTimeout(timer));
-  };
 }

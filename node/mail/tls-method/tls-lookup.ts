@@ -1,11 +1,11 @@
 /** Determines whether the `tls` method is possible for an address, from the routes and the domain's published policies. */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { TlsFacts } from '#domain/policy/facts.ts';
 import { reason } from '#domain/policy/reasons.ts';
 import { compilePattern, createRouter, domainOf, isDirect } from '#node/mail/routing/mailer-table.ts';
 import { peerAuthenticationOf } from '#node/mail/smtp-client/tls/tls-requirement.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type DomainTls, type DomainTlsPorts, lookUpDomainTls } from './domain-tls.ts';
 
 const DOMAINS_MAX = 10_000;
@@ -52,7 +52,7 @@ export function tlsLookup(ports: DomainTlsPorts): TlsLookup {
       cache.set(key, answer, { ttl: CACHE_MS });
       void answer.then(({ error }) => error && cache.set(key, answer, { ttl: FAILURE_CACHE_MS }));
     }
-    return Promise.race([answer, sleep(WAIT_MS, failedLookup(`no answer for ${domain}`), { ref: false })]);
+    return withTimeout(answer, WAIT_MS, () => failedLookup(`no answer for ${domain}`));
   }
 
   return async (address, { isThroughCloud, known } = {}) => {

@@ -8,6 +8,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { Lock } from '#domain/kernel/lock.ts';
 import { newBoundary } from '#node/formats/crypto/boundary.ts';
 import type { SealedHeader } from '#node/storage/spool/incoming-mail.ts';
 import { SpoolError, type SpoolWriter } from '#node/storage/spool/spool-writer.ts';
@@ -101,7 +102,7 @@ export class MessageUpload {
   #begun = false;
   #files = 0;
   #bytes = 0;
-  #reading: Promise<void> = Promise.resolve();
+  readonly #reading = new Lock();
   #problem: UploadProblem | null = null;
 
   /** `onRefused` is called immediately, even in the middle of a file. */
@@ -126,9 +127,8 @@ export class MessageUpload {
 
   /** Queues a file after the previous ones. */
   file(stream: Readable, name: string, type: string): void {
-    this.#reading = this.#reading
-      .then(() => this.#read(stream, name, type))
-      .catch(() => this.refuse('cutOff')); // The stream ended too early.
+    // Reading fails if the stream ends too early.
+    void this.#reading.run(() => this.#read(stream, name, type).catch(() => this.refuse('cutOff')));
   }
 
   /** Discards what has been written. */
@@ -141,7 +141,7 @@ export class MessageUpload {
 
   /** Call when the form has ended. A full disk is reported as `unavailableText`. */
   async finish(): Promise<UploadResult> {
-    await this.#reading;
+    await this.#reading.idle();
     const { file, formToken } = this.#options;
     const { fields } = this;
     const message = this.message ?? '';

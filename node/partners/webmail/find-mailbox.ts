@@ -1,6 +1,6 @@
 /** Chooses among the mailboxes of an address, which usually has one but can have several (ADR 0026). */
 
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { CodeMessage } from './protocol/sign-in-requests.ts';
 import {
   type ItemRow,
@@ -58,7 +58,7 @@ export async function codeMessageOf(
   store: Pick<Store, 'mailboxesOf' | 'items'>,
   digest: string,
 ): Promise<CodeMessage | null> {
-  const uniformTime = pause(UNIFORM_LOOKUP_MS);
+  const uniformTime = sleep(UNIFORM_LOOKUP_MS);
   const found: { readonly row: ItemRow; readonly message: CodeMessage }[] = [];
   for (const mailbox of await store.mailboxesOf(digest)) {
     if (!isOpen(mailbox) || secondFactorOf(mailbox.owner, mailbox.record.publicKey) !== null) continue;

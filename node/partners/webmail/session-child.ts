@@ -13,6 +13,7 @@ import { syncHandler } from '#node/platform/files/delegated-sync.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { serveChild } from '#node/platform/runtime/parent-calls.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
 import type { SessionCalls, SessionStart } from './session/session-calls.ts';
 
@@ -85,18 +86,14 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
 
 function waitUntilReady(child: ChildProcess): Promise<void> {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
-  const timer = setTimeout(() => {
-    child.kill();
-    reject(new Error('session process did not start in time'));
-  }, READY_MS);
   const onMessage = (message: unknown): void => {
     if (message === 'ready') resolve();
   };
   const onExit = (): void => reject(new Error('session process exited during start-up'));
   child.on('message', onMessage).once('exit', onExit);
   if (child.exitCode !== null || child.signalCode !== null) onExit();
-  return promise.finally(() => {
-    clearTimeout(timer);
-    child.off('message', onMessage);
-  });
+  return withTimeout(promise, READY_MS, () => {
+    child.kill();
+    throw new Error('session process did not start in time');
+  }).finally(() => child.off('message', onMessage));
 }

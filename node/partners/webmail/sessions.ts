@@ -7,7 +7,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { codeMessageOf, otherMailboxWith, signInOrder } from './find-mailbox.ts';
@@ -110,7 +110,7 @@ export function startSessions(deps: SessionDeps): Sessions {
     const checks = (): number => [...sessions.values()].filter(({ state }) => state === 'checking').length;
     for (let waitedMs = 0; waitedMs < CHECK_WAIT_MS; waitedMs += CHECK_POLL_MS) {
       if (checks() < CHECKS_MAX) return true;
-      await pause(CHECK_POLL_MS);
+      await sleep(CHECK_POLL_MS);
     }
     return false;
   }

@@ -1,8 +1,8 @@
 /** The built-in CA's background jobs: CRLs, renewals and bulk reissues. They run on one gateway at a time. */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { pause } from '#node/platform/runtime/pause.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -32,7 +32,7 @@ export function startCertificateJobs(options: CertificateJobOptions): () => Prom
   const { ports, authority, models, node, nowMs, leads: isLeader, log } = options;
   const stopped = new AbortController();
   const { signal } = stopped;
-  const wait = (ms: number): Promise<void> => sleep(ms, undefined, { signal }).catch(() => {});
+  const wait = (ms: number): Promise<void> => pause(ms, signal);
   const step = reissueStep({ ...options, ca: ports, ledger: ports.ledger, wait });
 
   async function renew(): Promise<void> {

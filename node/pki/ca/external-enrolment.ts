@@ -11,6 +11,7 @@ import type { StoredEvent } from '#consensus/event-log.ts';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type Base64Url, fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
@@ -29,7 +30,6 @@ import type { DecryptionKey } from '#node/formats/crypto/cms/recipient-match.ts'
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { readableCertificates } from '#node/formats/crypto/x509/certificate-bundle.ts';
 import { allowsMailUsage, bindsAddress, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import {
   appendWithRetry,
   type CommandMeta,
@@ -87,7 +87,7 @@ const SENDING_MS = 3 * 60_000;
 const RETRYING = 'retrying a failed request to an external CA';
 
 /** So that the jobs of a process do not both take the last order that the monthly limit allows. */
-const oneAtATime = concurrencyLimit(1);
+const orderLock = new Lock();
 
 /** Whoever records a request also sends it, and a second copy might be charged for too. */
 export const isBeingSent = ({ since, askAt, resume }: PendingRequest, atMs: number): boolean =>
@@ -115,7 +115,9 @@ export async function requestFromIssuer(
   const pending =
     state.status === 'waiting'
       ? state
-      : await oneAtATime(() => createRequest(ports, settings, issuer, { ...person, address }, stored, meta));
+      : await orderLock.run(() =>
+          createRequest(ports, settings, issuer, { ...person, address }, stored, meta),
+        );
   if (pending === null) return sentElsewhere;
   if ('refusal' in pending) return { kind: 'not-possible', refusal: pending.refusal };
 

@@ -12,8 +12,8 @@ import { type LookupResult, NOT_FOUND } from '#node/pki/key-search/lookup-result
 import type { PartnerKeySearch } from '#node/pki/key-search/partner-key-search.ts';
 import { discoveredDomainOf, isDiscoverable } from '#node/pki/keyring/discovered-keys.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
-import { within } from '#node/platform/fetch/within.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { lookUpDomain } from './look-up-domain.ts';
@@ -93,7 +93,7 @@ export function withDomainKeyDiscovery(search: PartnerKeySearch, ports: Ports): 
   async function ask(domain: string, withinMs: number): Promise<LookupResult> {
     const lookup = recent(domain) ?? start(domain);
     const hasKeys = (): boolean => (inForce(domain)?.keys.length ?? 0) > 0;
-    await within(hasKeys() ? Math.min(withinMs, REFRESH_WAIT_MS) : withinMs, lookup.failure);
+    await withTimeout(lookup.failure, hasKeys() ? Math.min(withinMs, REFRESH_WAIT_MS) : withinMs);
     if (hasKeys() || lookup.state === 'done') return NOT_FOUND;
     return {
       kind: 'silent',

@@ -7,7 +7,6 @@
  */
 
 import { createHash } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Message } from '#domain/kernel/text/message.ts';
 import { type KeySource, sourcesFor } from '#domain/pki/partners/key-search.ts';
@@ -15,7 +14,7 @@ import type { SignMethod } from '#domain/policy/facts.ts';
 import { joinReasons, type Reason, reason } from '#domain/policy/reasons.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
-import { within } from '#node/platform/fetch/within.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type LookupResult, NOT_FOUND } from './lookup-result.ts';
 import { isKeyServer, querySource } from './sources.ts';
@@ -101,7 +100,7 @@ export function partnerKeySearch(ports: SearchPorts): PartnerKeySearch {
     const lookup = { fetch, address, fingerprint, timeoutMs: REQUEST_MS };
     const query = source.kind === 'wkd' ? queryWkd(lookup) : querySource(source, keys, lookup);
     const running = query.catch((error: Error): LookupResult => ({ kind: 'silent', why: error.message }));
-    if ((await within(waitMs, running)) === null)
+    if ((await withTimeout(running, waitMs)) === null)
       updatePause(rateLimitKey, { kind: 'silent', why: `no answer within ${waitMs} ms` });
     const response = await running;
     updatePause(rateLimitKey, response);
@@ -191,8 +190,10 @@ export function partnerKeySearch(ports: SearchPorts): PartnerKeySearch {
       const entry = startLookup(source, address);
       if (!entry.answer) return NOT_FOUND; // Another message has used the answer meanwhile.
       const waitMs = paused.has(serverOf(source, address)) ? Math.min(withinMs, RETRY_WAIT_MS) : withinMs;
-      const timeout = wait(waitMs, { kind: 'silent', why: 'no answer in time' } as const, { ref: false });
-      const response = await Promise.race([entry.answer, timeout]);
+      const response = await withTimeout(entry.answer, waitMs, () => ({
+        kind: 'silent',
+        why: 'no answer in time',
+      }));
       if (response.kind === 'answered') entry.seen = digestOf(response);
       return response;
     },
@@ -218,7 +219,7 @@ export function partnerKeySearch(ports: SearchPorts): PartnerKeySearch {
       const address = baseAddress(recipient);
       const lookup = dueFor(address, methods).map(async (source) => {
         const entry = startLookup(source, address);
-        const response = entry.answer && (await within(search().waitMs, entry.answer));
+        const response = entry.answer && (await withTimeout(entry.answer, search().waitMs));
         const isNew = response !== null && hasKeys(response) && digestOf(response) !== entry.seen;
         if (!isNew && response && isComplete(response)) entry.answer = null;
         return isNew;

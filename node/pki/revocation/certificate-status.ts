@@ -17,7 +17,7 @@ import {
 } from '#node/formats/crypto/x509/crl-verdict.ts';
 import { type CertificatePath, findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
-import { within } from '#node/platform/fetch/within.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CrlCache } from './crl-cache.ts';
 import type { FetchIssuers } from './issuer-cache.ts';
 import type { KnownAuthorities } from './known-authorities.ts';
@@ -128,7 +128,7 @@ export async function certificateStatus(
   let cached = checkCachedCrls(ports, request, urls);
   if (cached.kind === 'revoked' && cached.reason === 'certificateHold') {
     // A later CRL may have lifted the hold (RFC 5280 §5.3.1).
-    await within(Math.min(timeoutMs, REFRESH_TIMEOUT_MS), checkFetchedCrls(ports, request, urls));
+    await withTimeout(checkFetchedCrls(ports, request, urls), Math.min(timeoutMs, REFRESH_TIMEOUT_MS));
     cached = checkCachedCrls(ports, request, urls);
   }
   if (cached.kind === 'revoked') return cached;
@@ -136,7 +136,7 @@ export async function certificateStatus(
   const pending = queryServers(ports, request, reasons, Math.min(HEAD_START_MS, timeoutMs / 2));
   // While a cached CRL is current, wait only briefly for a newer one.
   const waitMs = cached.kind === 'good' ? Math.min(timeoutMs, REFRESH_TIMEOUT_MS) : timeoutMs;
-  const definite = await within(waitMs, pending);
+  const definite = await withTimeout(pending, waitMs);
   if (definite) return definite;
   const afterwards = checkCachedCrls(ports, request, urls);
   if (afterwards.kind !== 'unknown') return afterwards;
@@ -160,7 +160,7 @@ async function queryServers(
   const { certificate } = request;
   const hasResponder = certificate.extensions.ocspUrls.length > 0;
   const ocspResult = hasResponder ? checkOcsp(ports, request, reasons) : Promise.resolve(null);
-  const inTime = await within(headStartMs, ocspResult);
+  const inTime = await withTimeout(ocspResult, headStartMs);
   if (inTime) return inTime;
   return firstDefinite([ocspResult, checkFetchedCrls(ports, request, crlUrlsOf(certificate))]);
 }
@@ -207,7 +207,7 @@ async function checkFetchedCrls(
   const byAll = refreshAndCheck(ports, request, urls, () => true);
   if (urls.every(isHttp) || !urls.some(isHttp)) return byAll;
   const byHttp = await refreshAndCheck(ports, request, urls, isHttp);
-  return byHttp ? ((await within(LDAP_GRACE_MS, byAll)) ?? byHttp) : byAll;
+  return byHttp ? ((await withTimeout(byAll, LDAP_GRACE_MS)) ?? byHttp) : byAll;
 }
 
 async function refreshAndCheck(

@@ -8,7 +8,7 @@
 import type { Layout } from '#node/platform/config/layout.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { type Call, portClient } from '#node/platform/ipc/port.ts';
-import { pause } from '#node/storage/ledger/client.ts';
+import { pause } from '#node/platform/runtime/pause.ts';
 import { VALIDATE_METHODS, type ValidatePort, type ValidateStreams } from './port.ts';
 
 const RESTART_WAIT_MS = 10_000; // Covers the supervisor's first back-offs and the process's start-up.

@@ -10,6 +10,7 @@ import { type Crl, readCrl } from '#node/formats/crypto/x509/crl.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CrlStore, StoredCrl } from './crl-store.ts';
 import { dersIn } from './der-or-pem.ts';
 
@@ -106,17 +107,13 @@ export function crlCache(
   }
 
   function start(entry: CacheEntry, url: string): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, waitMs);
-    fill(entry, url)
+    const filling = fill(entry, url)
       .catch((error: Error) => postpone(entry, error.message))
       .finally(() => {
-        clearTimeout(timer);
         entry.running = null;
         evict();
-        resolve();
       });
-    return promise;
+    return withTimeout(filling, waitMs, () => undefined);
   }
 
   function refreshOne(url: string): Promise<void> {

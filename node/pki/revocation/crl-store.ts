@@ -7,6 +7,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Lock } from '#domain/kernel/lock.ts';
 import type { GetRequest } from '#node/platform/fetch/port.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 
@@ -59,10 +60,10 @@ export function crlStore(
     await evict();
   }
 
-  let last = Promise.resolve(); // Writes are serialised, because eviction depends on the folder's contents.
+  const writing = new Lock(); // Eviction depends on the folder's contents.
   return {
     /** Resolves when nothing is being written. */
-    written: () => last,
+    written: () => writing.idle(),
     async read(url) {
       const path = pathOf(url);
       try {
@@ -75,9 +76,7 @@ export function crlStore(
         return null;
       }
     },
-    write(url, octets, validators) {
-      last = last.then(() => store(pathOf(url), octets, validators)).catch(onError);
-      return last;
-    },
+    write: (url, octets, validators) =>
+      writing.run(() => store(pathOf(url), octets, validators).catch(onError)),
   };
 }

@@ -12,7 +12,7 @@ import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
-import { within } from '#node/platform/fetch/within.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { dersIn } from './der-or-pem.ts';
 import { ISSUER_UNAVAILABLE } from './port.ts';
 
@@ -58,7 +58,7 @@ export function issuerCache(
   function issuersAt(url: string): Promise<Issuers> {
     const known = byUrl.get(url);
     if (known && known.untilMs > nowMs()) return known.issuers;
-    const issuers = within(waitMs, fetchFrom(url)).then(
+    const issuers = withTimeout(fetchFrom(url), waitMs).then(
       (found) => found ?? `${url}: no answer within ${waitMs} ms`,
     );
     byUrl.set(url, { untilMs: nowMs() + CACHE_MS, issuers });

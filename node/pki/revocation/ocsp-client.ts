@@ -13,8 +13,8 @@ import { type OcspVerdict, ocspVerdict, readOcspResponse } from '#node/formats/c
 import { tryParse, X509Error } from '#node/formats/crypto/x509/x509-error.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { retryTime } from '#node/platform/fetch/retry-after.ts';
-import { within } from '#node/platform/fetch/within.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CrlStore } from './crl-store.ts';
 
 const WAIT_MS = 5_000; // A later response is cached for the next call.
@@ -128,7 +128,7 @@ export function ocspClient(
     const urls = certificate.extensions.ocspUrls.filter((url) => /^https?:/i.test(url)).slice(0, URLS_MAX);
     const reasons: string[] = [];
     for (const url of urls) {
-      const result = await within(waitMs, queryAt(url, certificate, issuer, randomBytes(NONCE_BYTES)));
+      const result = await withTimeout(queryAt(url, certificate, issuer, randomBytes(NONCE_BYTES)), waitMs);
       if (result && result.kind !== 'none') return result;
       const why = result?.why ?? `${url}: no answer within ${waitMs} ms`;
       if (result === null) backoffs.set(url, { why, untilMs: retryTime(nowMs()) });
@@ -146,7 +146,7 @@ export function ocspClient(
       const pending = inFlight.get(key) ?? queryAll(certificate, issuer).finally(() => inFlight.delete(key));
       inFlight.set(key, pending);
       if (known?.kind !== 'revoked') return pending;
-      const newer = await within(RECHECK_WAIT_MS, pending);
+      const newer = await withTimeout(pending, RECHECK_WAIT_MS);
       return newer && newer.kind !== 'none' ? newer : known;
     },
     goodUntil(certificate, issuer) {

@@ -3,12 +3,12 @@
  * (node/pki/ca/process-certificates.ts). They are requested on the first OCSP query, which most gateways never get.
  */
 import { createPrivateKey } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import type { CertificatePool } from '#node/formats/crypto/x509/certificate-pool.ts';
 import type { OcspSigner } from '#node/formats/crypto/x509/ocsp-response-writer.ts';
 import { certificatesIn, followCertificate } from '#node/pki/tls/certificate-folder.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 
 const FIRST_WAIT_MS = 5_000; // `protect` polls for requests every second.
 
@@ -46,7 +46,7 @@ export function responderIdentity(
     async signerFor(issuer) {
       stop ??= start();
       if (signers.length === 0) {
-        await Promise.race([first.promise, wait(FIRST_WAIT_MS, undefined, { ref: false })]);
+        await withTimeout(first.promise, FIRST_WAIT_MS);
       }
       return signers.find(({ certificate }) => certificate.isSignedBy(issuer)) ?? signers[0] ?? null;
     },

@@ -8,8 +8,8 @@ import { lookup, resolveNs } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { exceptedDomain } from '#node/platform/config/proxy-settings.ts';
 import { isRange } from '#node/platform/config/written-settings.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { allowedRanges, type MayConnect, Refused } from './address-guard.ts';
-import { within } from './within.ts';
 
 /** A single label, a special-use name (RFC 6761, 6762, 8375) or one that private networks use (RFC 6762, appendix G). */
 const INTERNAL_NAME =
@@ -44,7 +44,7 @@ export async function chooseProxy(
   const name = host.replace(/\.+$/, '');
   const domains = except.flatMap((entry) => (isRange(entry) ? [] : (exceptedDomain(entry) ?? [])));
   if (domains.some((domain) => `.${name}`.endsWith(`.${domain}`))) return { isDirect: true };
-  let found = isIP(host) ? [host] : await withTimeout(resolver.addressesOf(host));
+  let found = isIP(host) ? [host] : await recordsOrErrorCode(resolver.addressesOf(host));
   if (typeof found === 'string' && INTERNAL_NAME.test(name)) throw new Refused(`${host} is an internal name`);
   if (typeof found === 'string' && resolver.outsideAddressesOf)
     found = await resolver.outsideAddressesOf(name);
@@ -54,7 +54,7 @@ export async function chooseProxy(
     const topLevelDomain = name.slice(name.lastIndexOf('.') + 1);
     const isAbsent =
       found === 'ENOTFOUND' &&
-      typeof (await withTimeout(resolver.nameServersOf(topLevelDomain))) !== 'string';
+      typeof (await recordsOrErrorCode(resolver.nameServersOf(topLevelDomain))) !== 'string';
     return { isDirect: false, unresolved: isAbsent ? 'absent' : 'unknown' };
   }
   const ranges = allowedRanges(except.filter(isRange));
@@ -65,7 +65,7 @@ export async function chooseProxy(
 }
 
 /** The records, or the error code. */
-async function withTimeout(records: Promise<readonly string[]>): Promise<readonly string[] | string> {
+async function recordsOrErrorCode(records: Promise<readonly string[]>): Promise<readonly string[] | string> {
   const result = records.catch((error: NodeJS.ErrnoException) => error.code ?? 'EFAIL');
-  return (await within(LOOKUP_MS, result)) ?? 'ETIMEOUT';
+  return (await withTimeout(result, LOOKUP_MS)) ?? 'ETIMEOUT';
 }

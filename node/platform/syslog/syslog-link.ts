@@ -75,7 +75,7 @@ export async function openSyslog(address: SyslogAddress, sender: Sender): Promis
   });
   socket.resume(); // The server sends nothing, but only reading detects that it has closed the connection.
   try {
-    await withTimeout(socket, once(socket, way === 'tls' ? 'secureConnect' : 'connect'));
+    await destroyIfStalled(socket, once(socket, way === 'tls' ? 'secureConnect' : 'connect'));
     // In TLS 1.3, a server rejects the client only after the handshake. A session ticket shows that it did not.
     if (way === 'tls' && (socket as TLSSocket).getProtocol() === 'TLSv1.3') await briefly(socket, 'session');
   } catch (error) {
@@ -128,7 +128,7 @@ async function secureSocket(host: string, port: number, { logs }: Sender): Promi
   });
 }
 
-function withTimeout<T>(stream: Writable, work: Promise<T>): Promise<T> {
+function destroyIfStalled<T>(stream: Writable, work: Promise<T>): Promise<T> {
   const timer = setTimeout(() => stream.destroy(new Error('the server is not accepting data')), WAIT_MS);
   return work.finally(() => clearTimeout(timer));
 }
@@ -139,7 +139,7 @@ function overStream(stream: Writable, framed: (message: SyslogMessage) => Buffer
     failure ??= error;
   });
   async function finished(begin: (done: (error?: Error | null) => void) => void): Promise<void> {
-    const error = await withTimeout(stream, new Promise<Error | null | undefined>(begin));
+    const error = await destroyIfStalled(stream, new Promise<Error | null | undefined>(begin));
     if (error || stream.errored) throw failure ?? stream.errored ?? error;
   }
   return {

@@ -2,7 +2,9 @@
  * Sends log lines to a syslog server without blocking the writer. While the server is slow or down, lines are buffered;
  * beyond WAITING_CHARS_MAX, new ones are dropped and counted.
  */
-import { setTimeout as pause } from 'node:timers/promises';
+
+import { pause } from '#node/platform/runtime/pause.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { SyslogLink, SyslogMessage } from './syslog-link.ts';
 
 const WAITING_CHARS_MAX = 4 * 1024 * 1024; // About 15,000 lines.
@@ -29,7 +31,6 @@ export function syslogSender(
   let link: SyslogLink | null = null;
   let problem: string | null = null;
   let running: Promise<void> | null = null;
-  const sleep = (ms: number): Promise<unknown> => pause(ms, null, { signal: closed.signal }).catch(() => {});
   const notify = (currentProblem: string | null): void => {
     const isNew = (currentProblem === null) !== (problem === null);
     problem = currentProblem;
@@ -41,7 +42,7 @@ export function syslogSender(
     const batch = waiting.slice(0, BATCH_SIZE);
     const lost = dropped;
     await link.send([...batch, ...(lost > 0 ? [lossNotice(lost)] : [])]);
-    if (problem !== null) await sleep(RECOVERY_MS).then(() => link?.send([]));
+    if (problem !== null) await pause(RECOVERY_MS, closed.signal).then(() => link?.send([]));
     dropped -= lost;
     for (const { text } of waiting.splice(0, batch.length)) waitingChars -= text.length;
     retryMs = RETRY_MS_MIN;
@@ -54,7 +55,7 @@ export function syslogSender(
         link?.destroy();
         link = null;
         notify(error.message || (error.code ?? 'no connection'));
-        await sleep(retryMs);
+        await pause(retryMs, closed.signal);
         retryMs = Math.min(retryMs * 2, RETRY_MS_MAX);
       });
     }
@@ -72,7 +73,11 @@ export function syslogSender(
       }
     },
     async close() {
-      await Promise.race([running?.then(() => link?.end()).catch(() => {}), sleep(LAST_LINES_MS)]);
+      if (running)
+        await withTimeout(
+          running.then(() => link?.end()),
+          LAST_LINES_MS,
+        ).catch(() => {});
       closed.abort();
       link?.destroy();
       link = null;

@@ -12,6 +12,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Lock } from '#domain/kernel/lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -60,7 +61,7 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
   let timer: NodeJS.Timeout | null = null;
   let failing = false;
   let file: OpenFile | null = null;
-  let writing = Promise.resolve();
+  const writing = new Lock();
 
   function failed(error: Error): void {
     if (!failing) onError(error);
@@ -73,9 +74,9 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
       failed(error as Error);
     }
     // An open file would stay on the disk after it has expired.
-    writing = writing
-      .then(() => (file && nowMs() - file.beginsMs > FILE_SPAN_MS ? endFile() : undefined))
-      .catch(failed);
+    void writing.run(async () => {
+      if (file && nowMs() - file.beginsMs > FILE_SPAN_MS) await endFile().catch(failed);
+    });
   };
   removeOld();
   const pruning = setInterval(removeOld, PRUNE_EVERY_MS);
@@ -112,21 +113,20 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
     const [batch, chars, sinceMs] = [lines, batchChars, batchStartMs];
     lines = [];
     batchChars = 0;
-    writing = writing
-      .then(async () => {
+    void writing.run(async () => {
+      try {
         const target = await fileFor(chars / 4, sinceMs);
         const bytes = await target.sealer.piece(batch);
         await target.handle.appendFile(bytes);
         target.sizeBytes += bytes.length;
         failing = false;
-      })
-      .catch(async (error: Error) => {
-        failed(error);
+      } catch (error) {
+        failed(error as Error);
         await endFile().catch(() => {});
-      })
-      .finally(() => {
+      } finally {
         waitingChars -= chars;
-      });
+      }
+    });
   }
 
   return {
@@ -142,7 +142,7 @@ export function recordWriter(options: RecordWriterOptions): RecordWriter {
     async close() {
       clearInterval(pruning);
       flush();
-      await writing;
+      await writing.idle();
       await endFile();
     },
   };

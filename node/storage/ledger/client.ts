@@ -6,11 +6,11 @@
  * subscription resumes from its position, however long that takes.
  */
 
-import { setTimeout as wait } from 'node:timers/promises';
 import { LogError, type Position, type StoredEvent, type Subscription } from '#consensus/event-log.ts';
 import { decodeRecordList } from '#consensus/record-list.ts';
 import { IpcError, type IpcStream, ipcClient } from '#node/platform/ipc/client.ts';
 import type { Call, Request } from '#node/platform/ipc/port.ts';
+import { pause } from '#node/platform/runtime/pause.ts';
 import type { ClusterPort } from './cluster-port.ts';
 import { type LedgerPort, SNAPSHOT_BYTES_MAX } from './port.ts';
 import type { LedgerCalls, LedgerStreams, ReceivedChunk, WireEvents } from './wire.ts';
@@ -179,11 +179,6 @@ export async function retryWhileDisconnected<T>(
 
 function isDisconnected(error: unknown): boolean {
   return error instanceof IpcError && error.code === 'disconnected';
-}
-
-/** Returns early, without an error, if `signal` aborts. */
-export async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await wait(ms, undefined, { signal }).catch(() => {});
 }
 
 /** Asks the `ledger` process whether this gateway is the one that runs a cluster-wide job. */

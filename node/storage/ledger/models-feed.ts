@@ -7,11 +7,12 @@
  *
  * A projection that throws ends the feed: restarting the process is better than applying an incomplete policy.
  */
-import { setTimeout as wait } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
 import type { Head, StoredEvent } from '#consensus/event-log.ts';
 import { isRedaction } from '#consensus/redaction.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import { collectGarbage } from '#node/platform/runtime/collect-garbage.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { READ_MODELS_FORMAT, ReadModels } from '#projections/read-models.ts';
 import type { LedgerPort } from './port.ts';
@@ -137,7 +138,7 @@ export async function feedModels(
   const from = models.position;
   const isLarge = models.certificates.size > LONG_REPLAY_EVENTS;
   let savedAt = from;
-  let saving: Promise<unknown> = Promise.resolve();
+  const saving = new Lock();
   let held = until === undefined ? null : { at: until, ...Promise.withResolvers<void>() };
   let isStopped = false;
   const save = async (minNewEvents: bigint): Promise<void> => {
@@ -186,7 +187,7 @@ export async function feedModels(
     }
     wakeWaiting();
     if (saves && batch.caughtUp && models.position - savedAt >= saveEveryEvents) {
-      saving = saving.then(() => save(saveEveryEvents)); // One at a time.
+      void saving.run(() => save(saveEveryEvents));
     }
     if (batch.caughtUp) caughtUp.resolve();
   });
@@ -199,8 +200,8 @@ export async function feedModels(
       held?.resolve();
       subscription.stop();
       if (!saves) return;
-      const last = saving.then(() => save(1n));
-      await Promise.race([last, wait(SAVE_AT_STOP_MS, undefined, { ref: false })]);
+      const last = saving.run(() => save(1n));
+      await withTimeout(last, SAVE_AT_STOP_MS);
     },
     fork() {
       const base = models.position;

@@ -1,5 +1,6 @@
 /** Waits for a session, token or password that another gateway may have just recorded, as happens behind a load balancer. */
-import { setTimeout as wait } from 'node:timers/promises';
+
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 
 const WAIT_MS = 5_000; // A healthy cluster takes milliseconds; an unhealthy one must not lock operators out.
@@ -20,7 +21,5 @@ export async function waitForCluster({ ledger, feed }: Deps): Promise<void> {
   const catchUp = async (): Promise<void> => {
     if ((await ledger.status()).writable) await feed.reached((await ledger.head('quorum')).position);
   };
-  const controller = new AbortController();
-  await Promise.race([catchUp(), wait(WAIT_MS, null, { signal: controller.signal })]).catch(() => {});
-  controller.abort();
+  await withTimeout(catchUp(), WAIT_MS).catch(() => {});
 }

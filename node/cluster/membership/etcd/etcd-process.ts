@@ -10,7 +10,7 @@
 import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { replaceFile } from '#node/platform/files/replace-file.ts';
 
@@ -97,7 +97,7 @@ async function startUnit({ folder, binary, line, environment }: EtcdCommand): Pr
     // The connection only activates the unit and is never accepted. systemd drops it when etcd exits, including while
     // the previous one is still exiting, so keep retrying.
     const connection = connectToUnit('etcd').on('error', () => {});
-    await pause(POLL_MS);
+    await sleep(POLL_MS);
     connection.destroy();
     const [pid] = readOrEmpty(join(folder, PID_FILE)).split(' ');
     if (pid) return Number(pid);
@@ -154,7 +154,7 @@ export async function stopEtcd(folder: string, graceMs: number): Promise<boolean
   const endMs = performance.now() + graceMs;
   while (runningEtcd(folder) !== null) {
     if (performance.now() > endMs) process.kill(pid, 'SIGKILL');
-    await pause(POLL_MS);
+    await sleep(POLL_MS);
   }
   rmSync(join(folder, PID_FILE), { force: true });
   return true;

@@ -4,7 +4,6 @@
  *
  * Without a quorum the last view is kept, with `quorum: false` and the reason.
  */
-import { setTimeout as wait } from 'node:timers/promises';
 import type { LogStatus } from '#consensus/event-log.ts';
 import {
   type KeyValue,
@@ -28,6 +27,7 @@ import {
   spoolOf,
   versionOf,
 } from '#node/cluster/membership/etcd/member-keys.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import type { ClusterMember, ClusterPort, ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
@@ -87,7 +87,7 @@ export class MemberCluster implements ClusterPort {
       .start()
       .then(() => cluster.#register())
       .then(() => cluster.#poll());
-    await Promise.race([first, wait(START_WAIT_MS, undefined, { ref: false })]);
+    await withTimeout(first, START_WAIT_MS);
     cluster.#timer = setInterval(() => void cluster.#poll(), POLL_MS);
     return cluster;
   }

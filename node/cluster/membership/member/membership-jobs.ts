@@ -7,7 +7,7 @@
 
 import { EtcdRefusal } from '#consensus/etcd/call-failure.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import { pause } from '#node/storage/ledger/client.ts';
+import { pause } from '#node/platform/runtime/pause.ts';
 import { errorCode } from '#node/storage/ledger/execute.ts';
 import { OwnDeparture, type OwnDeparturePorts } from './own-departure.ts';
 import { ReplacementJob, type ReplacementPorts } from './replacement-job.ts';

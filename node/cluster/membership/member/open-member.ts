@@ -23,8 +23,8 @@ import { beginGeneration } from '#node/cluster/membership/generation/begin-gener
 import { newerGeneration } from '#node/cluster/membership/generation/newer-generation.ts';
 import { type PeerClient, peerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
+import { pause } from '#node/platform/runtime/pause.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
-import { pause } from '#node/storage/ledger/client.ts';
 import type { LedgerIdentity } from '#node/storage/ledger/log/identity.ts';
 import type { ClusterKeyRing } from '#node/storage/ledger/log/key-ring.ts';
 import { loadKeyRing } from './member-log.ts';

@@ -7,9 +7,9 @@
  * addresses. An unresponsive directory is not queried again for BACKOFF_MS.
  */
 
-import { setTimeout as wait } from 'node:timers/promises';
 import type { LRUCache } from 'lru-cache';
 import { addressKey } from '#domain/formats/address/address.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import { type PersonFacts, UNLISTED } from '#domain/policy/facts.ts';
 import {
   type Directory,
@@ -21,6 +21,7 @@ import { entryKey } from '#domain/users/list-entry.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { ListFilter } from '#projections/directory.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { openSecret } from '../context/context.ts';
@@ -184,7 +185,7 @@ export function createDirectoryCache({ models, fetch, keys, nowMs }: DirectoryCa
             people.set(settings, [...(people.get(settings) ?? []), address]);
         }
       const queries = Promise.all([...people].map(([settings, batch]) => stateOf(settings).ask(batch)));
-      await Promise.race([queries, wait(WAIT_MS, undefined, { ref: false })]);
+      await withTimeout(queries, WAIT_MS);
     },
   };
 }
@@ -194,7 +195,7 @@ function inBatches(
   sizeMax: number,
   ask: (all: readonly string[]) => Promise<void>,
 ): (addresses: readonly string[]) => Promise<void> {
-  let last: Promise<void> = Promise.resolve();
+  const lock = new Lock();
   let next: { readonly all: Set<string>; readonly done: Promise<void> } | null = null;
 
   async function runAll(all: ReadonlySet<string>): Promise<void> {
@@ -205,12 +206,11 @@ function inBatches(
   return (addresses) => {
     if (next === null) {
       const all = new Set<string>();
-      const begin = (): Promise<void> => {
+      const done = lock.run(() => {
         next = null;
         return runAll(all);
-      };
-      last = last.then(begin, begin);
-      next = { all, done: last };
+      });
+      next = { all, done };
     }
     for (const item of addresses) next.all.add(item);
     return next.done;

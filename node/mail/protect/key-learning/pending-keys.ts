@@ -1,10 +1,9 @@
 /** Checks whether the keys and certificates from a message are stored, waiting for imports in progress. */
 
-import { setTimeout as wait } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { isNewCertificate } from '#domain/pki/certificates/certificate.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
-import { within } from '#node/platform/fetch/within.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { catchUp } from '../context/context.ts';
 import type { MailName } from '../pipeline/contracts/discovered-keys.ts';
@@ -28,7 +27,7 @@ export async function awaitSignerImports(
   if (pendingImports.size === 0) return;
   const names = recipients.flatMap((address) => models.reach.namesOf(address));
   const inFlight = names.flatMap((name) => pendingImports.get(signerKey(name)) ?? []);
-  await within(REPLY_WAIT_MS, Promise.all(inFlight));
+  await withTimeout(Promise.all(inFlight), REPLY_WAIT_MS);
 }
 
 interface StoredKeyPorts extends Pick<ProtectContext, 'models' | 'feed'> {
@@ -46,7 +45,7 @@ export function storedKeyCheck({ models, feed, ledger, pendingImports }: StoredK
     const inFlight = ids.flatMap((id) => pendingImports.get(id) ?? []);
     if (inFlight.length > 0) {
       const recorded = Promise.all(inFlight).then(() => catchUp({ ledger, feed }));
-      await Promise.race([recorded.catch(() => {}), wait(WAIT_MS, undefined, { ref: false })]);
+      await withTimeout(recorded, WAIT_MS).catch(() => {});
     }
     return ids.every(isStored);
   };

@@ -7,6 +7,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
+import { KeyedLock } from '#domain/kernel/lock.ts';
 import {
   certificateDecider,
   certificateStream,
@@ -34,16 +35,8 @@ const ORIGINS = { wkd: 'wkd', hkp: 'hkp', vks: 'hkp', dane: 'dane', ldap: 'ldap'
 
 /** Serialises imports per address, so that each message sees what the previous one found. */
 export function foundKeyImporter(ports: FoundKeyPorts): (found: FoundKeys) => Promise<void> {
-  const inFlight = new Map<string, Promise<void>>();
-  return (found) => {
-    const key = addressKey(found.address);
-    const previousImport = inFlight.get(key) ?? Promise.resolve();
-    const pending = previousImport.catch(() => {}).then(() => store(ports, found));
-    inFlight.set(key, pending);
-    return pending.finally(() => {
-      if (inFlight.get(key) === pending) inFlight.delete(key);
-    });
-  };
+  const addressLock = new KeyedLock();
+  return (found) => addressLock.run(addressKey(found.address), () => store(ports, found));
 }
 
 /** Resolves when the read models include the new keys. Rejects if the event log is not writable, which defers the message. */

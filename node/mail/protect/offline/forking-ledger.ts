@@ -14,7 +14,7 @@ import {
   type NewEvent,
   type StoredEvent,
 } from '#consensus/event-log.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { runAll } from '#node/platform/runtime/run-all.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
@@ -60,7 +60,7 @@ export async function forkingLedger(
   const { ledger, feed, rules, log, nowMs } = ports;
   const { offline } = ledger;
   /** Orders offline appends and the end of the fork. */
-  const exclusively = concurrencyLimit(1);
+  const forkLock = new Lock();
   let fork: Fork | null = null;
   /** What is known to be merged: changes by the id of their first event, and data keys by subject. */
   const merged = new Set<string>();
@@ -129,7 +129,7 @@ export async function forkingLedger(
     const tryOffline = async (): Promise<AppendResult | null> => {
       if (!fork && !(await offline.status()).active) return null;
       if (!isMergeable) throw new LogError('no-quorum', 'this change needs a majority');
-      return exclusively(() => appendOffline(change, expect));
+      return forkLock.run(() => appendOffline(change, expect));
     };
     try {
       return (await tryOffline()) ?? (await ledger.append(batch, expect));
@@ -171,7 +171,7 @@ export async function forkingLedger(
     try {
       // Most of the work is done while new changes are still accepted.
       if (early) await mergeChanges(ports, early, merged, signal);
-      await exclusively(async () => {
+      await forkLock.run(async () => {
         const whole = await offline.read();
         if (whole) {
           await mergeChanges(ports, whole, merged, signal);
@@ -185,7 +185,7 @@ export async function forkingLedger(
     } catch (error) {
       failingSinceMs ??= nowMs();
       if (signal.aborted || Math.abs(nowMs() - failingSinceMs) < FAILING_MS_MAX) throw error;
-      await exclusively(endFork);
+      await forkLock.run(endFork);
       log.warn({ error: (error as Error).message }, 'cannot merge the offline journal: set aside to retry');
     }
   }

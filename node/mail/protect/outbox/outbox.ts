@@ -13,6 +13,7 @@
  */
 
 import { z } from 'zod';
+import { Lock } from '#domain/kernel/lock.ts';
 import { type PdfPairCommand, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
 import {
   type PdfReplyCommand,
@@ -65,14 +66,14 @@ export interface Outbox {
 export function openOutbox({ layout, ledger, onCount, log, isErased }: OutboxPorts): Outbox {
   const file = new SyncedLines(layout.spoolOutbox);
   const buffered: Fact[] = file.read().flatMap((line) => factSchema.safeParse(line).data ?? []);
-  let writeChain: Promise<unknown> = Promise.resolve();
+  const writing = new Lock();
   onCount(buffered.length);
 
   const holds = (requestId: string): boolean => buffered.some(({ meta }) => meta.requestId === requestId);
 
   /** Serialised with `flush`, which rewrites the file. */
   function enqueue(fact: Fact): Promise<'waits' | 'full'> {
-    const added = writeChain.then(async () => {
+    return writing.run(async () => {
       if (holds(fact.meta.requestId)) return 'waits' as const;
       if (buffered.length >= FACTS_MAX) return 'full' as const;
       await file.append(fact);
@@ -80,8 +81,6 @@ export function openOutbox({ layout, ledger, onCount, log, isErased }: OutboxPor
       onCount(buffered.length);
       return 'waits' as const;
     });
-    writeChain = added.catch(() => {});
-    return added;
   }
 
   async function flush(): Promise<void> {
@@ -97,13 +96,11 @@ export function openOutbox({ layout, ledger, onCount, log, isErased }: OutboxPor
       if (!isLogUnavailable(error)) throw error;
     }
     if (done === 0) return;
-    const rewritten = writeChain.then(async () => {
+    await writing.run(async () => {
       buffered.splice(0, done);
       await file.rewrite(buffered);
       onCount(buffered.length);
     });
-    writeChain = rewritten.catch(() => {});
-    await rewritten;
     log.info({ facts: done, of: before }, 'recorded changes that were buffered during the loss of quorum');
   }
 
@@ -123,7 +120,7 @@ export function openOutbox({ layout, ledger, onCount, log, isErased }: OutboxPor
     },
     async stop() {
       await flushing.stop();
-      await writeChain;
+      await writing.idle();
       await file.close();
     },
   };

@@ -5,9 +5,9 @@
 
 import { existsSync } from 'node:fs';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { within } from '#node/platform/fetch/within.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
 import { portClient } from '#node/platform/ipc/port.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type QueueWriter, writeSystemEntries } from '#node/storage/queue/queue-writer.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
 import { QUARANTINE_METHODS, type QuarantinePort } from './quarantine-port.ts';
@@ -27,7 +27,7 @@ export function systemQueueClient(
           () => true,
           () => false,
         );
-        if (await within(QUEUE_WAIT_MS, queueing)) return;
+        if (await withTimeout(queueing, QUEUE_WAIT_MS)) return;
       }
       await writeSystemEntries({ layout }, entries);
     },

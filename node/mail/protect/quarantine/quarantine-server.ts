@@ -8,6 +8,7 @@
  */
 
 import { existsSync } from 'node:fs';
+import { Lock } from '#domain/kernel/lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -32,7 +33,7 @@ export function serveQuarantine(
   otherCalls: SpoolCalls & ArchiveCalls,
   log: Log,
 ): Promise<IpcServer> {
-  let last: Promise<unknown> = Promise.resolve();
+  const lock = new Lock();
 
   function fileOf(holdId: string): string {
     const path = isHoldId(holdId) ? heldFileOf(layout, holdId) : '';
@@ -41,9 +42,7 @@ export function serveQuarantine(
   }
 
   async function run<Report>(job: OutlineJob | PreviewJob): Promise<Report> {
-    const next = last.then(() => runAlone(job));
-    last = next.then(ignore, ignore);
-    const result = await next;
+    const result = await lock.run(() => runAlone(job));
     if (result.kind === 'done') return result.report as Report;
     throw Object.assign(new Error(result.reason), {
       code: result.kind === 'later' && !result.doubtful ? 'unavailable' : 'unreadable',
@@ -63,6 +62,3 @@ export function serveQuarantine(
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),
   });
 }
-
-/** Drops a job's result, so that no preview stays in memory until the next job. */
-const ignore = (): void => {};

@@ -3,7 +3,6 @@
  * nothing that matters has changed since, and the current models serve. Otherwise the log is replayed up to the first change.
  */
 
-import { setTimeout as wait } from 'node:timers/promises';
 import type { StoredEvent } from '#consensus/event-log.ts';
 import { CLOCK_TOLERANCE_MS } from '#domain/cluster/clock-drift.ts';
 import type { LogHead } from '#domain/formats/smtp/envelope.ts';
@@ -11,6 +10,7 @@ import { DAY_MS, MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { ValidateClient } from '#node/pki/revocation/client.ts';
 import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { replayInto } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { textFile } from '#node/storage/ledger/text-file.ts';
@@ -116,7 +116,7 @@ export function pastStates(ports: Ports): PastStates {
 
   async function stateAt(position: bigint): Promise<Omit<PastState, 'validator'>> {
     const replay = replays.get(position) ?? startReplay(position);
-    const state = await Promise.race([replay.result, wait(REPLAY_WAIT_MS, null, { ref: false })]);
+    const state = await withTimeout(replay.result, REPLAY_WAIT_MS);
     if (state === null) throw replayPending();
     replay.wasUsed = true;
     return state;

@@ -1,5 +1,6 @@
 /** Keeps a reply from being decided before the gateway can know whether its conversation is protected. */
-import { within } from '#node/platform/fetch/within.ts';
+
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type ClusterView, otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
 import { spooledAtMs } from '#node/storage/spool/spool-id.ts';
 
@@ -79,7 +80,7 @@ export class ReplyOrder {
     const isOlder = (other: string): boolean => (spooledAtMs(other) ?? 0) < arrivedAtMs;
     for (const [other, { deadlineMs, parsed }] of [...this.#unparsed]) {
       const waitMs = deadlineMs - this.#nowMs();
-      if (waitMs > 0 && isOlder(other)) await within(waitMs, parsed.promise);
+      if (waitMs > 0 && isOlder(other)) await withTimeout(parsed.promise, waitMs);
     }
     const hasOriginal = keys.some((key) => [...(this.#spoolIds.get(key) ?? [])].some(isOlder));
     return hasOriginal ? 'an earlier message of the conversation is still waiting' : null;

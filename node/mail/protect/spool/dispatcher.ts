@@ -8,9 +8,10 @@
  */
 
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { Lock } from '#domain/kernel/lock.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { SpooledJob } from '../pipeline/contracts/ports.ts';
 import type { JobResult, WorkerPool } from '../workers/worker-pool.ts';
 
@@ -65,7 +66,7 @@ export function dispatcher<R>(
   suspects: ReadonlySet<string>,
 ): Dispatcher {
   const inFlight = new Map<string, Promise<void>>();
-  let isolatedRuns: Promise<unknown> = Promise.resolve();
+  const isolatedRuns = new Lock();
   let stopped = false;
   const backoffWakeups = new Map<string, () => void>();
   const withdrawals = new Map<string, () => Promise<void>>();
@@ -136,13 +137,11 @@ export function dispatcher<R>(
 
   /** Runs one message at a time, so that a crash identifies the culprit. The last attempt gets a new worker. */
   function runIsolated(job: SpooledJob, attempt: number): Promise<JobResult<R>> {
-    const next = isolatedRuns.then(async (): Promise<JobResult<R>> => {
+    return isolatedRuns.run(async (): Promise<JobResult<R>> => {
       if (stopped) return { kind: 'later', reason: 'stopping', doubtful: false };
       writeFileSync(counterFileOf(job), String(attempt));
       return ports.pool.run(job, attempt < ATTEMPTS_MAX ? 'in-turn' : 'alone');
     });
-    isolatedRuns = next.catch(() => {});
-    return next;
   }
 
   /** Ends early on shutdown, leaving the message in the spool. */
@@ -182,7 +181,7 @@ export function dispatcher<R>(
     take(job);
     backoffWakeups.get(spoolId)?.();
     ports.pool.dequeue((other) => 'spoolId' in other && other.spoolId === spoolId);
-    await Promise.race([inFlight.get(spoolId), sleep(timeoutMs, null, { ref: false })]);
+    await withTimeout(inFlight.get(spoolId) ?? Promise.resolve(), timeoutMs);
     withdrawals.delete(spoolId);
     await withdrawing;
     return withdrawing !== undefined;

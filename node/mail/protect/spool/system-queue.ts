@@ -14,8 +14,8 @@ import {
   systemMailId,
 } from '#node/mail/protect/pipeline/handover/system-mail.ts';
 import { partnerSpool, partnerSpoolId } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
-import { within } from '#node/platform/fetch/within.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { ClusterMember } from '#node/storage/ledger/cluster-port.ts';
 import { type QueueCopy, type QueueWriter, queueWriter } from '#node/storage/queue/queue-writer.ts';
 
@@ -62,7 +62,7 @@ export async function openSystemQueue(
     const copyAndEnqueue = async (sizeBytes: number, bytes: Uint8Array | null): Promise<void> => {
       // Without a holder now, `peer` copies the kept original later.
       const copying = copyToHolder(sizeBytes, bytes).catch(() => {});
-      await within(COPY_WAIT_MS, copying);
+      await withTimeout(copying, COPY_WAIT_MS);
       queueing = enqueue(entries);
       await queueing;
     };

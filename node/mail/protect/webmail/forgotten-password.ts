@@ -4,7 +4,7 @@
  * recipient's phone can make the request. With content protection, the sender is referred to an operator instead.
  */
 
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import {
@@ -90,7 +90,7 @@ export function forgottenPasswordHandlers(ports: Ports): RequestHandler[] {
       const asking = currentAccounts(models, address)
         .filter(hasPassword)
         .map((account) => ask(account, account.sender));
-      await Promise.all([...asking, pause(UNIFORM_MS)]);
+      await Promise.all([...asking, sleep(UNIFORM_MS)]);
       return { isAsked: true };
     }),
 

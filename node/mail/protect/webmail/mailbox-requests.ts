@@ -7,6 +7,7 @@
 
 import { hash, randomBytes } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
+import { KeyedLock } from '#domain/kernel/lock.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { EarlierNotice } from '#domain/mail/stages.ts';
 import { derivedSuffix, isOfflineSuffix, offlineSuffix } from '#domain/partners/webmail/mailbox-name.ts';
@@ -41,17 +42,8 @@ type MailboxPorts = HandOverPorts &
 
 export function mailboxHandler(ports: MailboxPorts): MailboxHandler {
   const { models } = ports;
-  /** The latest request for each address. Offline, two concurrent messages would otherwise open an account each. */
-  const latest = new Map<string, Promise<WebmailAccount>>();
-  function inTurn(request: MailboxRequest): Promise<WebmailAccount> {
-    const key = addressKey(request.recipient);
-    const run = (): Promise<WebmailAccount> => accountFor(ports, request);
-    const turn = (latest.get(key)?.then(run, run) ?? run()).finally(() => {
-      if (latest.get(key) === turn) latest.delete(key);
-    });
-    latest.set(key, turn);
-    return turn;
-  }
+  /** Offline, two concurrent messages to one address would otherwise open an account each. */
+  const addressLock = new KeyedLock();
   return async (request) => {
     const { spoolId, sender, reset, signIn = DEFAULT_SIGN_IN } = request;
     const senderLanguage = languageOf(models, sender);
@@ -60,7 +52,7 @@ export function mailboxHandler(ports: MailboxPorts): MailboxHandler {
     try {
       const account = request.isResumed
         ? currentAccountFor(models, request.recipient, sender)
-        : await inTurn(request);
+        : await addressLock.run(addressKey(request.recipient), () => accountFor(ports, request));
       if (request.isResumed && account.status !== 'open') return deferral('registration');
       const { chosenAt, invitedUntil, password, handedOver } = account;
       if (invitedUntil !== null) return deferral('registration', invitedUntil);

@@ -2,7 +2,7 @@
  * Sends and verifies emailed codes for visitors who have only their address (ADR 0030). Anyone can make these requests, so
  * neither the response nor its timing reveals whether the address has a message.
  */
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { addressKey } from '#domain/formats/address/address.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { linkToken, openCard } from '#node/partners/webmail/protocol/message-link.ts';
@@ -40,13 +40,13 @@ export function addressCodeHandlers(ports: Ports): RequestHandler[] {
     handleRequest(SEND_ADDRESS_CODE, async ({ language, ...params }) => {
       await requireWritableLog(ports);
       sendCode(ports, params, language).catch(logFailure); // Not awaited, since it takes longer if a code is sent.
-      await pause(UNIFORM_MS);
+      await sleep(UNIFORM_MS);
       return ifUnknown(ports, params.message?.mailbox ?? '');
     }),
 
     handleRequest(VERIFY_ADDRESS_CODE, async ({ code, ...params }) => {
       await requireWritableLog(ports);
-      const [verdict] = await Promise.all([checkCode(ports, params, code), pause(UNIFORM_MS)]);
+      const [verdict] = await Promise.all([checkCode(ports, params, code), sleep(UNIFORM_MS)]);
       return { ...verdict, ...ifUnknown(ports, params.message?.mailbox ?? '') };
     }),
   ];

@@ -3,7 +3,7 @@
  * and only the key of the method that was proved (ADR 0030).
  */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { domainOf } from '#domain/formats/address/address.ts';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { Language } from '#domain/kernel/language.ts';
@@ -83,7 +83,7 @@ export const codeHandlers = (ports: Ports): RequestHandler[] => [
   }),
 
   handleRequest(VERIFY_SHORT_PASSWORD, async ({ mailbox, password }) => {
-    const [verdict] = await Promise.all([checkPassword(ports, mailbox, password), pause(UNIFORM_MS)]);
+    const [verdict] = await Promise.all([checkPassword(ports, mailbox, password), sleep(UNIFORM_MS)]);
     return { ...verdict, ...ifUnknown(ports, mailbox) };
   }),
 ];

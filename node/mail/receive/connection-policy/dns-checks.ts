@@ -11,6 +11,7 @@ import { domainToASCII } from 'node:url';
 import type { DnsCheck } from '#domain/mail/connection-rules/receive-limits.ts';
 import { parseHost } from '#node/platform/config/written-settings.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { ipv6Groups, isHostName } from './client-address.ts';
 
 const QUERY_MS = 1500;
@@ -82,11 +83,11 @@ export function createDnsChecker(server?: string): DnsChecker {
 
   return {
     ask: (check, subject) =>
-      results(`${check} ${subject.toLowerCase()}`, () => withTimeout(runCheck(check, subject), TIMEOUT_MS)),
+      results(`${check} ${subject.toLowerCase()}`, () => orUnsure(runCheck(check, subject), TIMEOUT_MS)),
     async nameOf(address) {
       // The system's resolvers are elsewhere, and know nothing about this machine's loopback address.
       if (configured === null && (address === '127.0.0.1' || address === '::1')) return null;
-      const name = await peerNames(address, () => withTimeout(confirmedNames(address), NAME_MS));
+      const name = await peerNames(address, () => orUnsure(confirmedNames(address), NAME_MS));
       return typeof name === 'string' ? null : (name.names.find(isHostName) ?? null);
     },
   };
@@ -134,14 +135,5 @@ function reverseName(address: string): string {
   return `${[...ipv6Groups(address).join('')].reverse().join('.')}.ip6.arpa`;
 }
 
-async function withTimeout<T>(result: Promise<T>, limitMs: number): Promise<T | 'unsure'> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<'unsure'>((resolve) => {
-    timer = setTimeout(() => resolve('unsure'), limitMs);
-  });
-  try {
-    return await Promise.race([result.catch(() => 'unsure' as const), timeout]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
+const orUnsure = <T>(result: Promise<T>, timeoutMs: number): Promise<T | 'unsure'> =>
+  withTimeout(result, timeoutMs, () => 'unsure').catch(() => 'unsure' as const);

@@ -12,6 +12,7 @@
 
 import { constants, mkdirSync } from 'node:fs';
 import { type FileHandle, open, rename } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -161,7 +162,7 @@ export async function openStateJournal(
         if (writable) log.error('no space left for the queue journal; delivery paused');
         writable = false;
         await file.truncate(fileBytes);
-        await new Promise((resolve) => setTimeout(resolve, FULL_DISK_WAIT_MS));
+        await sleep(FULL_DISK_WAIT_MS);
       }
     }
     writable = true;

@@ -6,6 +6,7 @@
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { failureTypeOf } from '#node/mail/smtp-client/tls/tls-failure.ts';
 import type { TlsRequirement } from '#node/mail/smtp-client/tls/tls-requirement.ts';
@@ -55,7 +56,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
   let day = dayOf(now());
   let results = new Map(Object.entries(readTlsResults(layout, day)));
   let isChanged = false;
-  let writing = Promise.resolve();
+  const writing = new Lock();
   const clock = retentionClock(join(tlsResultsFolder(layout), 'retention-clock.json'));
 
   async function write(): Promise<void> {
@@ -71,10 +72,7 @@ export function openTlsStatistics(layout: Layout, now: () => number, log: Log): 
     }
   }
 
-  const save = (): Promise<void> => {
-    writing = writing.then(write);
-    return writing;
-  };
+  const save = (): Promise<void> => writing.run(write);
 
   /** Saves the counts, and completes the previous day's file before starting a new day. */
   async function rotate(): Promise<void> {

@@ -7,6 +7,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { canonicalDomain, parseMailbox } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import { fingerprintsOf, keyIdOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import { wkdName } from '#node/formats/crypto/openpgp/wkd-name.ts';
 import type {
@@ -43,7 +44,7 @@ function incrementalIndex<T>(
   const seen = new Set<unknown>();
   const found = new Map<string, T[]>();
   let indexedPosition = -1n;
-  let growing = Promise.resolve();
+  const growing = new Lock();
 
   async function grow(position: bigint): Promise<void> {
     if (position === indexedPosition) return;
@@ -65,8 +66,7 @@ function incrementalIndex<T>(
 
   return async (id, position) => {
     // A failure rejects only the call that caused it; the item is not indexed again.
-    growing = growing.catch(() => {}).then(() => grow(position));
-    await growing;
+    await growing.run(() => grow(position));
     return found.get(id) ?? [];
   };
 }

@@ -12,6 +12,7 @@
 import { randomBytes } from 'node:crypto';
 import { createReadStream, lstatSync, renameSync, rmSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
+import { KeyedLock } from '#domain/kernel/lock.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import {
   isMailboxFull,
@@ -57,18 +58,8 @@ export function submissionReceiver(ports: Ports): (writer: SubmittingSession) =>
   const { store, outbox, scratch, freeBytesMin, log } = ports;
   const limits = (): SendingLimits => ports.limits?.() ?? UNSET_SENDING_LIMITS;
   const networks = usageLog();
-  const queues = new Map<string, Promise<unknown>>();
-  /** Serialises work across all sessions of a mailbox, since two of them may submit the same form or draft. */
-  function serialise<T>(mailbox: string, run: () => Promise<T>): Promise<T> {
-    const done = (queues.get(mailbox) ?? Promise.resolve()).then(run);
-    const settled = done
-      .catch(() => {})
-      .then(() => {
-        if (queues.get(mailbox) === settled) queues.delete(mailbox);
-      });
-    queues.set(mailbox, settled);
-    return done;
-  }
+  /** Shared by all sessions of a mailbox, since two of them may submit the same form or draft. */
+  const mailboxLock = new KeyedLock();
 
   /** Moves a file out of the session's reach, since the session may exit or keep writing. Rejects anything but a regular file. */
   function claimFile(path: string): string {
@@ -121,7 +112,7 @@ export function submissionReceiver(ports: Ports): (writer: SubmittingSession) =>
       async send({ id, upload, signIn }) {
         const fileName = formatSubmissionName({ kind: 'a', id, mailbox });
         if (parseSubmissionName(fileName) === null) throw new Error('invalid message ID');
-        const reached = await serialise(mailbox, async () => {
+        const reached = await mailboxLock.run(mailbox, async () => {
           const toGateways = claimFile(sealedFileAt(folder, 'post', upload));
           const toMailbox = claimFile(sealedFileAt(folder, 'own', upload));
           const isRepeated = (await store.item(mailbox, `s.${id}`)) !== null;
@@ -153,7 +144,7 @@ export function submissionReceiver(ports: Ports): (writer: SubmittingSession) =>
           return submission?.kind === 'a' && submission.mailbox === mailbox ? [submission.id] : [];
         }),
       keepDraft: ({ name, base, upload, signIn }) =>
-        serialise(mailbox, async () => {
+        mailboxLock.run(mailbox, async () => {
           // The header index (`c.…`) is stored the same way.
           if (!/^[cd]\./.test(name) || !ITEM_NAME.test(name)) throw new Error('invalid draft name');
           const path = claimFile(sealedFileAt(folder, 'own', upload));

@@ -1,5 +1,6 @@
 /** Keeps the host certificates that the gateways send, so that they are served after a restart without a gateway. */
 import { join } from 'node:path';
+import { Lock } from '#domain/kernel/lock.ts';
 import {
   digestOfHosts,
   type HostCertificates,
@@ -23,13 +24,13 @@ export function openHostStore(folder: string): HostStore {
   const atStart = digestOfHosts(hosts);
   let installed: string | undefined;
   let install: (() => Promise<void>) | null = null;
-  let queue = Promise.resolve();
+  const installing = new Lock();
 
   const currentDigest = (): string | undefined => (hosts.length === 0 ? undefined : digestOfHosts(hosts));
 
   function installCurrent(): void {
-    queue = queue
-      .then(async () => {
+    installing
+      .run(async () => {
         const digest = currentDigest();
         if (install === null) return;
         await install();

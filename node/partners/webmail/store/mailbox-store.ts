@@ -8,6 +8,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { KeyedLock } from '#domain/kernel/lock.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { mailboxStem } from '#domain/partners/webmail/mailbox-name.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
@@ -53,7 +54,7 @@ export class MailboxStore {
   readonly #rows: RowStore;
   readonly #files: ItemFiles;
   /** Items being written. Another write to the same name waits. */
-  readonly #busy = new Map<string, Promise<unknown>>();
+  readonly #itemLock = new KeyedLock();
   /** The number of open mailboxes by stem, for the few addresses that have several. */
   readonly #openByStem = new Map<string, number>();
 
@@ -185,7 +186,7 @@ export class MailboxStore {
       return;
     }
     const tempFile = await this.#files.write(content);
-    await this.#serialise(itemKey(mailbox, item.name), async () => {
+    await this.#itemLock.run(itemKey(mailbox, item.name), async () => {
       const row = { ...item, sizeBytes: tempFile.sizeBytes };
       const current = await this.item(mailbox, item.name);
       if (current && !this.isWanted(mailbox, current, row)) this.#files.drop(tempFile);
@@ -283,7 +284,7 @@ export class MailboxStore {
   }
 
   async close(): Promise<void> {
-    await Promise.all(this.#busy.values());
+    await this.#itemLock.idle();
     await this.#rows.close();
     await this.#files.close();
   }
@@ -306,16 +307,6 @@ export class MailboxStore {
       ...(owner && { sealedTo: keyPrefix(owner.record.publicKey) }),
       ...(isWritten && { edition: randomBytes(8).toString('hex') }),
     };
-  }
-
-  #serialise(key: string, run: () => Promise<void>): Promise<void> {
-    const done = (this.#busy.get(key) ?? Promise.resolve()).then(run);
-    const settled = done.catch(() => {});
-    this.#busy.set(key, settled);
-    void settled.then(() => {
-      if (this.#busy.get(key) === settled) this.#busy.delete(key);
-    });
-    return done;
   }
 }
 

@@ -10,6 +10,7 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 
 const NAME = /^[A-Za-z0-9._-]{1,200}$/;
 const SUFFIX = '.sgf';
@@ -111,18 +112,13 @@ export function openOutbox(folder: string, nowMs: () => number = () => performan
       givenBack.delete(name);
       notifyWaiting(name);
     },
-    whenTaken: (name, withinMs) =>
-      new Promise((resolve) => {
-        const end = (isCollected: boolean): void => {
-          clearTimeout(timer);
-          waiting.delete(waiter);
-          resolve(isCollected);
-        };
-        const waiter = { name, end: () => end(true) };
-        const timer = setTimeout(() => end(false), withinMs);
-        waiting.add(waiter);
-        if (storedByGateway.has(name) || !exists(name)) end(true);
-      }),
+    async whenTaken(name, withinMs) {
+      if (storedByGateway.has(name) || !exists(name)) return true;
+      const taken = Promise.withResolvers<boolean>();
+      const waiter = { name, end: () => taken.resolve(true) };
+      waiting.add(waiter);
+      return withTimeout(taken.promise, withinMs, () => false).finally(() => waiting.delete(waiter));
+    },
     heard: (gateway) => void lastSeenMs.set(gateway, nowMs()),
     onPut(notify) {
       listeners.add(notify);

@@ -7,11 +7,11 @@
  * returns, and the other threads carry on. A thread cannot be terminated inside a module, so when all of them hang,
  * `isStuck` reports that the process must be restarted.
  */
-import { setTimeout as wait } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import type { ThreadData, ThreadJob, ThreadResult } from '#node/pki/hsm/thread/session-thread.ts';
 import type { TokenChoice } from '#node/pki/hsm/thread/token-session.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 
 interface PendingJob {
   readonly job: ThreadJob;
@@ -122,13 +122,10 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
   }
 
   function drained(): Promise<boolean> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, DRAIN_MS_MAX, false);
-      onIdle = () => {
-        clearTimeout(timer);
-        resolve(true);
-      };
+    const idle = new Promise<boolean>((resolve) => {
+      onIdle = () => resolve(true);
     });
+    return withTimeout(idle, DRAIN_MS_MAX, () => false);
   }
 
   /** Finalises in every thread, because some modules, such as p11-kit's client, open a connection per thread. */
@@ -145,7 +142,7 @@ export function sessionPool(choice: TokenChoice, sessionsMax: number): SessionPo
       reloading = null;
       dispatch();
     });
-    return Promise.race([reloading, wait(limitMs, false, { ref: false })]);
+    return withTimeout(reloading, limitMs, () => false);
   }
 
   return {

@@ -12,6 +12,7 @@ import type { Unwrapped } from '#node/pki/hsm/thread/decrypt.ts';
 import type { LoginResult, OperationName, TokenInfo } from '#node/pki/hsm/thread/operations.ts';
 import type { ThreadJob, ThreadResult } from '#node/pki/hsm/thread/session-thread.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type PinSource, type RefusedPins, readPin } from './pin.ts';
 import type { SessionPool } from './session-pool.ts';
 
@@ -124,21 +125,19 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     await tryPin(read.pin, false, threadId);
   }
 
-  async function awaitLogin(limitMs: number): Promise<void> {
-    const { promise: timeout, reject } = Promise.withResolvers<never>();
-    const timer = setTimeout(() => {
+  function awaitLogin(pending: Promise<void>, limitMs: number): Promise<void> {
+    return withTimeout(pending, limitMs, () => {
       const text = `the token did not complete the login within ${limitMs / 1000} s`;
       setState('slow', text);
-      reject(new HsmError('slow', text));
-    }, limitMs);
-    await Promise.race([login, timeout]).finally(() => clearTimeout(timer));
+      throw new HsmError('slow', text);
+    });
   }
 
   async function perform(operation: OperationName, request: unknown, limitMs = timeoutMs): Promise<unknown> {
     let threadId: number | undefined;
     for (let attempt = 1; ; attempt++) {
       try {
-        if (login) await awaitLogin(limitMs);
+        if (login) await awaitLogin(login, limitMs);
         const value = await callToken({ operation, request }, limitMs, threadId);
         if (!WITHOUT_PIN.includes(operation)) setState('ready');
         return value;
@@ -147,12 +146,12 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
         if (attempt > 2) throw new HsmError('unavailable', 'the token does not retain the login');
         if (attempt === 2) {
           threadId = error.threadId; // Another thread's login did not apply to this one.
-          while (login) await awaitLogin(limitMs);
+          while (login) await awaitLogin(login, limitMs);
         }
         login ??= logIn(threadId).finally(() => {
           login = null;
         });
-        await awaitLogin(limitMs);
+        await awaitLogin(login, limitMs);
       }
     }
   }

@@ -15,8 +15,8 @@ import { type ForwardingPort, operationTimeoutMs } from '#node/pki/keys/forwardi
 import { IN_NO_TOKEN, KeysError } from '#node/pki/keys/keys-error.ts';
 import type { GeneratedHsmKey, HsmKeyTestResult, KeyAlgorithm, ResidentUse } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { within } from '#node/platform/fetch/within.ts';
 import { ipcClient } from '#node/platform/ipc/client.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { decryptsWithKey, holdsKey, type KeyOperation } from './hsm-proof.ts';
 
 // Forwarding to other gateways goes through the local `peer` process.
@@ -35,7 +35,7 @@ export function forwardingClient(layout: Pick<Layout, 'clusterFile' | 'othersSoc
       const request = { gateways, operation };
       const timeoutMs = operationTimeoutMs(operation) + EXTRA_TIMEOUT_MS;
       try {
-        const result = await within(timeoutMs, ipc.call('residentKey', request));
+        const result = await withTimeout(ipc.call('residentKey', request), timeoutMs);
         if (result === null) throw new Error('no other gateway completed the HSM operation in time');
         return result;
       } catch (error) {

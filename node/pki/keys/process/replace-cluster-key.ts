@@ -14,6 +14,7 @@
  */
 import { z } from 'zod';
 import type { KeyStoreKind } from '#domain/cluster/master-key-store.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { VaultPort } from '#node/storage/ledger/port.ts';
@@ -56,7 +57,7 @@ export class KeyReplacer {
   readonly #vault: VaultPort;
   readonly #clusterKey: ClusterKey;
   readonly #secrets: ClusterSecrets;
-  #last: Promise<unknown> = Promise.resolve();
+  readonly #lock = new Lock();
   /** Null unless a rotation is rewrapping values. */
   progress: { done: number; of: number } | null = null;
 
@@ -68,13 +69,11 @@ export class KeyReplacer {
 
   /** Returns the number of values that this call rewrapped. */
   run(request: ReplacementRequest): Promise<number> {
-    const running = this.#last
-      .then(() => this.#rotate(request))
-      .finally(() => {
+    return this.#lock.run(() =>
+      this.#rotate(request).finally(() => {
         this.progress = null;
-      });
-    this.#last = running.catch(() => {});
-    return running;
+      }),
+    );
   }
 
   async #rotate(request: ReplacementRequest): Promise<number> {

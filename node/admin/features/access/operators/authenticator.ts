@@ -20,7 +20,7 @@ import type { OperatorsService } from './operators-service.ts';
 import { NO_PASSWORD_HASH, passwordMatches } from './password.ts';
 import { openSecret, openTicket } from './sealed-values.ts';
 import { type Account, digestOf, type SessionDeps } from './sessions.ts';
-import { attempt, isWritable, selfActor, withTimeout } from './sign-in-deps.ts';
+import { attempt, isWritable, selfActor, tryEventLog } from './sign-in-deps.ts';
 
 const REPLAY_CACHE_MAX = 1_000; // Far more challenges than are signed in the minutes for which one is valid.
 
@@ -178,7 +178,7 @@ export class Authenticator {
     const isAppCode = app !== null && isTotpShaped(code);
     const [writable, offline] = await Promise.all([
       isWritable(deps),
-      withTimeout(deps.ledger.offline.status()),
+      tryEventLog(deps.ledger.offline.status()),
     ]);
     const worksOffline = isAppCode && (purpose === 'confirmation' || offline?.active === true);
     if (offline === null || (!writable && !worksOffline)) return { kind: 'no-codes-now' };
@@ -212,7 +212,7 @@ export class Authenticator {
     const claim = isDivided ? await codes.claim(operator, step) : codes.claimHere(operator, step);
     if (claim.kind !== 'granted') return claim.kind === 'next-code' ? claim : null;
     // The claim holds even if the majority is lost at this moment.
-    const isRecorded = writable ? await withTimeout(this.#markUsed(operator, command)) : null;
+    const isRecorded = writable ? await tryEventLog(this.#markUsed(operator, command)) : null;
     if (isRecorded === null) await outbox.add({ id: operator, event: command, by: selfActor(operator, at) });
     return isRecorded === false ? null : 'app';
   }
@@ -247,7 +247,7 @@ export class Authenticator {
       challenge: digest,
       at: deps.nowMs(),
     } as const;
-    return (await withTimeout(this.#markUsed(operator, command))) !== false;
+    return (await tryEventLog(this.#markUsed(operator, command))) !== false;
   }
 
   async #markUsed(operator: string, command: CredentialsCommand): Promise<boolean> {

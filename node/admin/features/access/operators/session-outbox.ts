@@ -21,7 +21,7 @@ import {
 import { madeOffline } from '#domain/cluster/offline-changes.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { LocalStore } from './local-store.ts';
-import { attempt, type SignInDeps, withTimeout } from './sign-in-deps.ts';
+import { attempt, type SignInDeps, tryEventLog } from './sign-in-deps.ts';
 
 const RETRY_MS = 5_000; // A sign-out must reach the other gateways soon after they return.
 const PENDING_EVENTS_MAX = 2_000; // About 1 MB. Beyond that, events of expired sessions are dropped.
@@ -106,7 +106,7 @@ export function sessionOutbox(deps: SignInDeps, store: LocalStore): SessionOutbo
           pending.event.at - event.at > SESSION_ABSOLUTE_MS &&
           !raisesAlert(event));
       save([...pendingEvents.filter((item) => !isOutdated(item)), pending]);
-      await withTimeout(send());
+      await tryEventLog(send());
     },
     stop: () => clearInterval(timer),
   };

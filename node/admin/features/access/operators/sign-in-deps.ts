@@ -1,6 +1,5 @@
 /** Dependencies of the sign-in code, and its helpers for recording events. */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
 import { policyInForce, type SignInPolicy } from '#domain/admin/operators/sign-in-settings.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
@@ -8,6 +7,7 @@ import { refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type Execution, execute } from '#node/storage/ledger/execute.ts';
 import type { ModelsFeed } from '#node/storage/ledger/models-feed.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
@@ -53,11 +53,11 @@ export const systemActor = (atMs: number, reason = ''): Actor => ({
 });
 
 /** Resolves to null if the event log fails or times out. The work may still continue. */
-export const withTimeout = <T>(work: Promise<T>): Promise<T | null> =>
-  Promise.race([work.catch(() => null), wait(LOG_WAIT_MS, null, { ref: false })]);
+export const tryEventLog = <T>(work: Promise<T>): Promise<T | null> =>
+  withTimeout(work, LOG_WAIT_MS).catch(() => null);
 
 export const isWritable = async ({ ledger }: SignInDeps): Promise<boolean> =>
-  (await withTimeout(ledger.status()))?.writable === true;
+  (await tryEventLog(ledger.status()))?.writable === true;
 
 export async function catchUp({ ledger, feed }: SignInDeps): Promise<void> {
   await feed.reached((await ledger.head()).position);

@@ -2,8 +2,10 @@
  * Cache for slow, memory-hungry folds of the event log. One fold runs at a time, and a few results are kept while in
  * use. A fold replays events to rebuild the read models as they were at some point.
  */
-import { setTimeout as wait } from 'node:timers/promises';
+
+import { Lock } from '#domain/kernel/lock.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 
 const WAITING_MAX = 8; // More than the number of concurrent auditors.
 const UNUSED_MS = 5 * 60_000; // Someone reading a page makes another request within this time.
@@ -36,7 +38,7 @@ interface Entry<T> {
 export class FoldCache<T> {
   readonly #entries = new Map<string, Entry<T>>();
   readonly #capacity: number;
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #lock = new Lock();
   #onRelease = (): void => {};
   #isStopped = false;
 
@@ -53,7 +55,7 @@ export class FoldCache<T> {
   /** Returns the result, or the progress after `timeoutMs`. The fold continues as long as someone polls. */
   peek(key: string, fold: FoldTask<T>, timeoutMs: number): Promise<{ value: T } | { progress: Progress }> {
     return this.#withEntry(key, fold, async (entry) => {
-      const folded = await Promise.race([entry.ready, wait(timeoutMs, null, { ref: false })]);
+      const folded = await withTimeout(entry.ready, timeoutMs);
       return folded ? { value: folded.value } : { progress: entry.progress };
     });
   }
@@ -61,7 +63,7 @@ export class FoldCache<T> {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#onRelease();
-    await this.#queue;
+    await this.#lock.idle();
     await Promise.all([...this.#entries.keys()].map((key) => this.#drop(key)));
   }
 
@@ -88,7 +90,7 @@ export class FoldCache<T> {
         throw new AdminRefusal('unavailable', 'Reading the event log was cancelled.');
       entry.progress = progress;
     };
-    const ready = this.#queue.then(async () => {
+    const ready = this.#lock.run(async () => {
       await this.#evict();
       onProgress(entry.progress);
       entry.folded = await fold(onProgress);
@@ -97,7 +99,7 @@ export class FoldCache<T> {
     });
     const entry: Entry<T> = { ready, folded: null, progress: { done: 0, total: 0 }, users: 0, usedAt: 0 };
     this.#entries.set(key, entry);
-    this.#queue = ready.catch(() => this.#entries.delete(key)); // Waiting callers get the error.
+    ready.catch(() => this.#entries.delete(key)); // Waiting callers get the error.
     return entry;
   }
 

@@ -8,6 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
 import { domainOf } from '#domain/formats/address/address.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { recordDisclosure } from '#node/admin/audit/record-disclosure.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
@@ -58,7 +59,7 @@ interface Job extends Omit<ArchiveJob, 'archived'> {
 
 export function ediscoveryService(deps: ServiceDeps & { readonly archive: ArchiveCalls }) {
   const jobs = new Map<string, Job>();
-  let last: Promise<unknown> = Promise.resolve();
+  const decrypting = new Lock();
 
   function dropIdleJobs(): void {
     for (const [id, { usedAtMs }] of jobs) if (deps.nowMs() - usedAtMs > IDLE_MS) jobs.delete(id);
@@ -95,9 +96,7 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
   ): Promise<ArchivedMessageResult> {
     if (!digests.has(messageDigest(archived)))
       return { outcome: 'not-approved', notes: ['changed since the job began'], base64: null };
-    const next = last.then(() => withRetries({ archived, recipient, keys }));
-    last = next.catch(() => {});
-    const { facts, decrypted } = await next;
+    const { facts, decrypted } = await decrypting.run(() => withRetries({ archived, recipient, keys }));
     return { ...facts, base64: decrypted && Buffer.from(decrypted).toString('base64') };
   }
 

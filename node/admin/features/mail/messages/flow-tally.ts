@@ -7,11 +7,11 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { z } from 'zod';
+import { Lock } from '#domain/kernel/lock.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readSaved } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { newLines } from '#node/storage/trace/journal-tail.ts';
@@ -54,7 +54,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs) {
   let savedAtMs = performance.now();
   let isChanged = false;
   let hasIdleHours = false;
-  const oneAtATime = concurrencyLimit(1);
+  const lock = new Lock();
 
   async function ingest(journal: CountedJournal): Promise<void> {
     const from = tally.tails[journal] ?? null;
@@ -79,7 +79,7 @@ export function openFlowTally(layout: Layout, log: Log, isOurs: IsOurs) {
   }
 
   const catchUp = (): Promise<void> =>
-    oneAtATime(async () => {
+    lock.run(async () => {
       for (const journal of COUNTED_JOURNALS) await ingest(journal);
     });
 

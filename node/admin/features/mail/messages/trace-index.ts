@@ -9,8 +9,8 @@
  * rejection-index.ts.
  */
 
+import { Lock } from '#domain/kernel/lock.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
 import { journalExpirer } from '#node/storage/trace/expire-journals.ts';
@@ -73,15 +73,17 @@ export async function openTraceIndex(
   const database = await openHistoryDatabase<string>(folders.index, { writeBufferSize: WRITE_BUFFER_BYTES });
   const { closing } = database;
   const expireJournals = journalExpirer(folders.journals);
-  const oneWriter = concurrencyLimit(1);
+  const writing = new Lock();
   let running: Promise<void> | null = null;
 
   /** Only one run at a time. A caller waits for a run that started after its call. */
   async function catchUp(store: Store): Promise<void> {
     if (running) await running.catch(() => {});
-    running ??= oneWriter(() => ingest(store, folders.journals, isOurs, closing)).finally(() => {
-      running = null;
-    });
+    running ??= writing
+      .run(() => ingest(store, folders.journals, isOurs, closing))
+      .finally(() => {
+        running = null;
+      });
     await running;
   }
   const follow = setInterval(() => {
@@ -98,7 +100,7 @@ export async function openTraceIndex(
     for (let next: string | null = ''; next !== null; ) {
       closing.throwIfAborted();
       const after: string = next;
-      next = await oneWriter(() => expireMessages(store, expiry, after));
+      next = await writing.run(() => expireMessages(store, expiry, after));
     }
     await pruneRejections(store, expiry.beforeMs);
   }

@@ -3,12 +3,12 @@
  * quarantine, and a bounce goes through it. Every change is on disk before its outcome is returned. `giveBack` bounces
  * a message.
  */
-import { setTimeout as wait } from 'node:timers/promises';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { SpoolCalls } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { CommandOutcome, CommandResult } from '#node/storage/queue/queue-command.ts';
 import { dropHeld, holdIdOf, isBeingReleased, requestRelease } from '#node/storage/spool/hold-folder.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';
@@ -31,8 +31,8 @@ export interface SpooledCommandPorts {
 
 type Command = Omit<DomainActionRequest, 'domain'>;
 
-const withTimeout = (call: Promise<boolean>): Promise<boolean | 'failed'> =>
-  Promise.race([call.catch(() => 'failed' as const), wait(RESPONSE_MS, 'failed' as const, { ref: false })]);
+const orFailed = (call: Promise<boolean>): Promise<boolean | 'failed'> =>
+  withTimeout(call, RESPONSE_MS, () => 'failed').catch(() => 'failed' as const);
 
 export async function applyToSpooled(
   ports: SpooledCommandPorts,
@@ -52,12 +52,12 @@ export async function applyToSpooled(
     return 'done';
   };
   const withdraw = (how: 'delete' | 'hold') =>
-    withTimeout(protect.withdraw({ spoolId, act: how, untilMs: Date.now() + WORKER_WAIT_MS }));
+    orFailed(protect.withdraw({ spoolId, act: how, untilMs: Date.now() + WORKER_WAIT_MS }));
 
   if (act === 'retry' || act === 'resume') {
     if (mail.held)
       return requestRelease(layout, holdId, { pastRule: null }) ? traceAction('released') : 'busy';
-    return (await withTimeout(protect.retry({ spoolId }))) === true ? 'done' : 'not-running';
+    return (await orFailed(protect.retry({ spoolId }))) === true ? 'done' : 'not-running';
   }
   if (act === 'remove') {
     const result = mail.held ? dropHeld(layout, holdId) : await withdraw('delete');

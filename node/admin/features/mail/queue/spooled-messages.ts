@@ -9,6 +9,7 @@ import { setTimeout as wait } from 'node:timers/promises';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { heldMails, STOPPED } from '#node/storage/spool/hold-folder.ts';
 import { spooledAtMs, spooledFileOf, spoolIdOfFile, unprocessedIdOf } from '#node/storage/spool/spool-id.ts';
 import type { ListedMessage } from './queued-messages.ts';
@@ -38,8 +39,7 @@ interface CachedEnvelope {
   readonly isFromTrace: boolean;
 }
 
-const orNull = <T>(call: Promise<T>): Promise<T | null> =>
-  Promise.race([call.catch(() => null), wait(RESPONSE_MS, null, { ref: false })]);
+const orNull = <T>(call: Promise<T>): Promise<T | null> => withTimeout(call, RESPONSE_MS).catch(() => null);
 
 export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
   const cache = new Map<string, CachedEnvelope>();

@@ -11,11 +11,11 @@
  */
 
 import type { ClassicLevel } from 'classic-level';
+import { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { COUNTED_JOURNALS, type IsOurs } from '#node/admin/features/mail/messages/flow-counts.ts';
 import { readTraceLine, type TraceRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { isSharedNoticeId, spooledAtMs } from '#node/storage/spool/spool-id.ts';
@@ -85,7 +85,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
         gaps: [],
       });
   });
-  const oneAtATime = concurrencyLimit(1);
+  const lock = new Lock();
   let isClosing = false;
 
   async function count(store: Store, records: readonly TraceRecord[], progress: Progress): Promise<void> {
@@ -166,7 +166,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
       await store.clear({ gt: prefix, lt: `${prefix}${sortable(nowMs / HOUR_MS - HOURS_KEPT)}` });
   }
 
-  const catchUp = (store: Store): Promise<void> => oneAtATime(() => ingest(store));
+  const catchUp = (store: Store): Promise<void> => lock.run(() => ingest(store));
 
   async function scan(
     store: Store,
@@ -224,7 +224,7 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     },
     /** Counts the new lines, then removes what is known about single messages. The monthly counts stay. */
     async expire(expiry: TraceExpiry): Promise<void> {
-      await database.use((store) => oneAtATime(() => ingest(store).then(() => prune(store, expiry))));
+      await database.use((store) => lock.run(() => ingest(store).then(() => prune(store, expiry))));
       if (await database.needsRewrite(expiry)) await database.rewrite(() => async (rows) => rows);
     },
     async close(): Promise<void> {

@@ -5,6 +5,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import type { CertificateValidator, EncryptionCandidate } from '#node/pki/validation/port.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { OwnKey } from '#projections/own-keys.ts';
 import type { KnownPartnerKey } from '#projections/partner-keys.ts';
@@ -42,7 +43,7 @@ export async function certificateRow(
     !isAuthority && trust !== 'distrusted' && status !== 'revoked' && isInValidityPeriod;
   const isFirstUse = trust === 'by-path' && isPinned(known);
   const validity = needsValidation
-    ? await withTimeout(validate({ ...known, isPinned: isFirstUse }, validator), timeoutMs)
+    ? await withOptionalTimeout(validate({ ...known, isPinned: isFirstUse }, validator), timeoutMs)
     : null;
   const revoked = status === 'revoked' || validity === 'revoked';
   // An operator's trust holds until the CA revokes the certificate.
@@ -83,12 +84,8 @@ async function validate(
 }
 
 /** Resolves to null on timeout. */
-async function withTimeout<T>(work: Promise<T>, timeoutMs: number | undefined): Promise<T | null> {
-  if (timeoutMs === undefined) return work;
-  const { promise, resolve } = Promise.withResolvers<null>();
-  const timer = setTimeout(() => resolve(null), timeoutMs);
-  return Promise.race([work, promise]).finally(() => clearTimeout(timer));
-}
+const withOptionalTimeout = <T>(work: Promise<T>, timeoutMs: number | undefined): Promise<T | null> =>
+  timeoutMs === undefined ? work : withTimeout(work, timeoutMs);
 
 /** The curve names used by profiles and OpenPGP keys, by their OpenSSL name. */
 const NIST_NAMES: Readonly<Record<string, string>> = {

@@ -5,6 +5,7 @@
  */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
+import { Lock } from '#domain/kernel/lock.ts';
 import { CSV_START, csvLine } from '#domain/kernel/text/csv.ts';
 import {
   type ImportPurpose,
@@ -77,7 +78,7 @@ export function importsService(deps: ServiceDeps) {
   const folder = join(deps.layout.web, 'imports');
   const running = new Set<string>(); // SHA-256 of each running import's file.
   const frozen = new Map<string, { readonly bytes: number; readonly sha256: string }>();
-  let queue: Promise<void> = Promise.resolve();
+  const importing = new Lock();
 
   /** A report may name someone who has since been erased. */
   const findJob = (id: string): Job | undefined => {
@@ -191,7 +192,7 @@ export function importsService(deps: ServiceDeps) {
       job.pieces = [];
       clearTimeout(job.abandoned);
       job.state = 'running';
-      queue = queue.then(async () => {
+      void importing.run(async () => {
         try {
           await run();
         } catch (error) {

@@ -1,10 +1,10 @@
 /** Reads decision records in a separate thread per request, so that the admin server stays responsive. */
 
 import { setTimeout as wait } from 'node:timers/promises';
+import { Lock } from '#domain/kernel/lock.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ReadLayout, RecordJob, RecordJobs } from './record-jobs.ts';
 import type { TriedMails } from './try-draft.ts';
@@ -24,11 +24,11 @@ export function recordReader({ decisions, decisionsPublicKey, keysDecisionsSocke
     workerData: { decisions, decisionsPublicKey, keysDecisionsSocket } satisfies ReadLayout,
     answer: async () => null,
   });
-  const oneAtATime = concurrencyLimit(1); // Each may need a lot of memory.
+  const lock = new Lock(); // Each may need a lot of memory.
   return {
     /** Rejects with `AdminRefusal` if the records cannot be read now. */
     async run<Name extends keyof RecordJobs>(name: Name, params: RecordJobs[Name][0]) {
-      const result = await oneAtATime(() => pool.run({ do: name, params } as RecordJob, 'alone'));
+      const result = await lock.run(() => pool.run({ do: name, params } as RecordJob, 'alone'));
       if (result.kind === 'done') return result.report as RecordJobs[Name][1];
       throw new AdminRefusal('unavailable', `The decision records cannot be read: ${result.reason}`);
     },

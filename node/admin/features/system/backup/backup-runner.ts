@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { targetLocation } from '#domain/admin/backup/backup-plan.ts';
 import { type BackupEnd, backupDecider, backupStream } from '#domain/admin/backup/backup-run.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { backupName } from '#node/admin/backup/format/backup-name.ts';
 import type { RestoreRecord } from '#node/admin/backup/restore-backup.ts';
@@ -26,7 +27,7 @@ export class BackupRunner {
   /** Results not yet recorded in the event log, by backup name. */
   readonly #unrecorded = new Map<string, BackupEnd>();
   #running: Promise<void> | null = null;
-  #checking: Promise<void> = Promise.resolve();
+  readonly #checking = new Lock();
 
   constructor(deps: ServiceDeps) {
     this.#deps = deps;
@@ -34,8 +35,8 @@ export class BackupRunner {
 
   /** Starts a backup if one is due. */
   poll(): void {
-    this.#checking = this.#checking
-      .then(() => this.#runDue())
+    this.#checking
+      .run(() => this.#runDue())
       .catch((error: Error) => this.#deps.log.warn({ problem: error.message }, 'backup postponed'));
   }
 
@@ -63,7 +64,7 @@ export class BackupRunner {
 
   async stop(): Promise<void> {
     this.#stopping.abort();
-    await this.#checking;
+    await this.#checking.idle();
     await this.#running;
   }
 

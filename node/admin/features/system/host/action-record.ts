@@ -6,7 +6,6 @@
  */
 
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
 import {
   type MachineAction,
   machineEventsDecider,
@@ -17,6 +16,7 @@ import { hasTakenEffect } from '#node/admin/server/api/downgrade-guard.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 
 const RECORD_WAIT_MS = 2000; // A healthy event log takes milliseconds; do not keep the operator waiting otherwise.
@@ -42,7 +42,7 @@ export async function recordAction(deps: RecordDeps, act: MachineAction, by: Act
   const recorded = recordPendingActions(deps).catch((error: Error) =>
     deps.log.warn({ error: error.message }, 'the action will be recorded when the event log is writable'),
   );
-  await Promise.race([recorded, wait(RECORD_WAIT_MS, null, { ref: false })]);
+  await withTimeout(recorded, RECORD_WAIT_MS);
 }
 
 /** Rejects with the event log's errors. */

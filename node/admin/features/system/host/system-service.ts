@@ -11,6 +11,7 @@ import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
 import type { RecordDeps } from './action-record.ts';
 import { changePower, type PowerDeps, powerState } from './host-power.ts';
@@ -59,8 +60,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
 
   async function membership() {
     if (!isProcessEnabled('peer', settings, layout)) return null;
-    const timeout = wait(MEMBERS_WAIT_MS, null, { ref: false });
-    return (await Promise.race([cluster.view().catch(() => null), timeout])) ?? ('unknown' as const);
+    return (await withTimeout(cluster.view(), MEMBERS_WAIT_MS).catch(() => null)) ?? ('unknown' as const);
   }
 
   async function otherGateways(): Promise<readonly { node: string; name: string }[]> {

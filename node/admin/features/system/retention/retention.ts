@@ -3,6 +3,7 @@
  * (docs/development/adr/0037-retention.md).
  */
 import { join } from 'node:path';
+import type { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
@@ -24,7 +25,7 @@ interface RetentionDeps extends Pick<ServiceDeps, 'layout' | 'settings' | 'nowMs
   readonly tally: Pick<ReportTally, 'expire'>;
   readonly alertMonitor: Pick<AlertMonitor, 'expire'>;
   /** Shared with erasures, which edit the same files. */
-  readonly oneAtATime: (work: () => Promise<void>) => Promise<void>;
+  readonly removalLock: Lock;
 }
 
 export interface Retention {
@@ -74,7 +75,7 @@ export function createRetention(deps: RetentionDeps): Retention {
         const earliestMs = Math.floor(clockMs - (deps.clock.doubt()?.earlierMs ?? 0));
         if (!clock.accepts(clockMs) || Math.abs(earliestMs - lastPassMs) < HOUR_MS) return;
         lastPassMs = earliestMs;
-        await deps.oneAtATime(() => expire(earliestMs, signal));
+        await deps.removalLock.run(() => expire(earliestMs, signal));
         problem = null;
       } catch (error) {
         problem = (error as Error).message;

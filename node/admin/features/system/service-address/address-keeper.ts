@@ -15,11 +15,11 @@ import { place } from '#node/host/address/placement.ts';
 import { isProcessEnabled, isUp, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { healthEndpointOf } from '#node/platform/config/listening-ports.ts';
 import { withoutWildcard } from '#node/platform/config/wildcard-address.ts';
-import { within } from '#node/platform/fetch/within.ts';
 import { readSaved, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { hostOf, localAddresses } from '#node/platform/service-address/local-addresses.ts';
 import { serviceListeners } from '#node/platform/service-address/service-listeners.ts';
 import { type AddressReport, addressReport, type ReportRow } from './address-report.ts';
@@ -98,7 +98,7 @@ export function addressKeeper({ settings, layout, gateways, others, socket }: Ke
     const probes = required
       .filter((name) => isProcessEnabled(name, settings, layout))
       .map((name) => isUp(name, settings, layout));
-    return (await within(PROBE_TIMEOUT_MS, Promise.all(probes)))?.every(Boolean) ?? false;
+    return (await withTimeout(Promise.all(probes), PROBE_TIMEOUT_MS))?.every(Boolean) ?? false;
   }
 
   async function heartbeat(path: string): Promise<void> {

@@ -3,6 +3,7 @@
 import { createServer } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { Answers } from '#domain/admin/setup/first-run.ts';
+import { Lock } from '#domain/kernel/lock.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
@@ -79,13 +80,11 @@ function openBriefly(settings: Settings, host: string, port: number): Promise<Fi
   });
 }
 
-let lastPortCheck: Promise<unknown> = Promise.resolve();
+const portCheck = new Lock();
 
 /** Checks run one at a time, because two checks of the same port would each find it taken. */
 export function checkPort(settings: Settings, host: string, port: number): Promise<Finding> {
-  const finding = lastPortCheck.then(() => openBriefly(settings, host, port));
-  lastPortCheck = finding.catch(() => {});
-  return finding;
+  return portCheck.run(() => openBriefly(settings, host, port));
 }
 
 /** Where the gateway serves its own CRL; null if the CRL URL names another server. */

@@ -4,6 +4,7 @@
  * The first sync needs an operator's confirmation, and so does any that would remove more than the configured limit.
  */
 
+import { Lock } from '#domain/kernel/lock.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import {
   clientCertificatesDecider,
@@ -34,7 +35,6 @@ import {
 } from '#node/admin/server/api/service-deps.ts';
 import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import { shrinkHeap } from '#node/platform/runtime/collect-garbage.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import { appendWithRetry, type CommandMeta, metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { SyncPreview } from './directories-types.ts';
 import type { ClientCertificatesPlan } from './plan-client-certificates.ts';
@@ -207,8 +207,9 @@ export interface Readings {
 
 export function readings(): Readings {
   const last = new Map<string, number>();
+  const lock = new Lock();
   return {
-    enqueue: concurrencyLimit(1),
+    enqueue: (read) => lock.run(read),
     note: (name, atMs) => void last.set(name.toLowerCase(), atMs),
     lastMs: (name) => last.get(name.toLowerCase()) ?? null,
   };

@@ -1,10 +1,10 @@
 /** Plans the import of a file in a short-lived thread, so that the admin server stays responsive. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { Lock } from '#domain/kernel/lock.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import { shrinkHeap } from '#node/platform/runtime/collect-garbage.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ImportRequest } from './import-types.ts';
 import type { ImportReply } from './import-worker.ts';
@@ -18,7 +18,7 @@ const LARGE_LIST_ENTRIES = 20_000;
 const FILES_MAX = 5; // Each waiting file holds its upload in memory.
 const SLICE_ENTRIES = 200; // Small enough to be freed by the next minor collection.
 
-const oneAtATime = concurrencyLimit(1);
+const lock = new Lock();
 let files = 0;
 
 export type ListModels = Pick<ReadModels, 'directory' | 'directories' | 'policy'>;
@@ -33,7 +33,7 @@ export async function planInWorker(
     throw new AdminRefusal('unavailable', 'Several other files are being read. Try again in a minute.');
   files += 1;
   try {
-    return await oneAtATime(() => run(models, request, commit));
+    return await lock.run(() => run(models, request, commit));
   } finally {
     files -= 1;
   }

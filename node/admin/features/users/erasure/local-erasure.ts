@@ -5,6 +5,7 @@
 
 import { join } from 'node:path';
 import { z } from 'zod';
+import type { Lock } from '#domain/kernel/lock.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { recordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
@@ -32,7 +33,7 @@ interface LocalErasureDeps extends Pick<ServiceDeps, 'layout' | 'models'> {
   readonly reader: Pick<RecordReader, 'run'>;
   readonly alertMonitor: Pick<AlertMonitor, 'scrub'>;
   /** Shared with retention, which edits the same files. */
-  readonly oneAtATime: (work: () => Promise<void>) => Promise<void>;
+  readonly removalLock: Lock;
 }
 
 /** Applies the completed erasures, and the one in progress that has this pseudonym. */
@@ -44,7 +45,7 @@ export function localErasure({
   traces,
   reader,
   alertMonitor,
-  oneAtATime,
+  removalLock,
 }: LocalErasureDeps): EraseLocally {
   const path = layout.erasureProgress;
   let progress = readSaved(path, progressSchema) ?? { done: [], offsets: {} };
@@ -83,5 +84,5 @@ export function localErasure({
     savedAtMs = performance.now();
   }
 
-  return (pseudonym) => oneAtATime(() => run(pseudonym));
+  return (pseudonym) => removalLock.run(() => run(pseudonym));
 }

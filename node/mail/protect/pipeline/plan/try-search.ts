@@ -1,6 +1,6 @@
 /** A content search that no decision depends on, and that must therefore neither fail nor hold up its message. */
-import { setTimeout as wait } from 'node:timers/promises';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 
 /** Returns undefined if the search fails or takes too long. */
 export async function trySearch<Result>(
@@ -15,7 +15,7 @@ export async function trySearch<Result>(
     return response;
   };
   try {
-    return await Promise.race([search(untilDone), wait(timeoutMs, undefined, { signal: done.signal })]);
+    return await withTimeout(search(untilDone), timeoutMs, () => undefined);
   } catch {
     return undefined;
   } finally {

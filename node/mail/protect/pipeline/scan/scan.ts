@@ -5,6 +5,7 @@ import type { RecipientPlan } from '#domain/policy/plan.ts';
 import { needsScan } from '#domain/policy/plan-scan.ts';
 import type { DocumentPort } from '#node/formats/inspection/port.ts';
 import { type ScanClient, scanClient } from '#node/platform/fetch/scanners/client.ts';
+import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import type { PipelinePorts } from '../contracts/ports.ts';
 import { ScanPending, scanMessage } from './scan-message.ts';
 
@@ -32,14 +33,15 @@ export async function decideWithScan<Decided extends { readonly plans: readonly 
   const scanning = whenFree(() => scanVersions(mail, wanted, ports, abandoned.signal));
   try {
     const timeoutMs = ports.settings.scanning?.timeoutMs ?? DEFAULT_TIMEOUT_MS;
-    return decide(await within(timeoutMs, scanning, 'the scan takes too long'));
+    return decide(await withTimeout(scanning, timeoutMs, deferBecause('the scan takes too long')));
   } finally {
     abandoned.abort(); // The spooled file is about to be closed.
   }
 }
 
 async function whenFree<T>(scan: () => Promise<T>): Promise<T> {
-  while (running.size >= SCANS_MAX) await within(STALLED_MS, Promise.race(running), 'the scanners are busy');
+  while (running.size >= SCANS_MAX)
+    await withTimeout(Promise.race(running), STALLED_MS, deferBecause('the scanners are busy'));
   const result = scan();
   const turn: Promise<unknown> = result.catch(() => {}).finally(() => running.delete(turn));
   running.add(turn);
@@ -88,12 +90,7 @@ async function scanVersions(
   return { ...mail, recipientFacts };
 }
 
-async function within<T>(timeoutMs: number, work: Promise<T>, cause: string): Promise<T> {
-  const { promise: expired, reject } = Promise.withResolvers<never>();
-  const timer = setTimeout(() => reject(new ScanPending(cause)), timeoutMs);
-  try {
-    return await Promise.race([work, expired]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
+/** Returns a timeout handler that sends the message back to the spool. */
+const deferBecause = (cause: string) => (): never => {
+  throw new ScanPending(cause);
+};

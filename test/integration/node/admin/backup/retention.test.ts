@@ -18,6 +18,7 @@ import { dirname, join, relative } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { ClassicLevel } from 'classic-level';
 import pino from 'pino';
+import { Lock } from '#domain/kernel/lock.ts';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
 import { encryptBackup, newAgeKey } from '#node/admin/backup/format/age-file.ts';
 import { restoreBackup } from '#node/admin/backup/restore-backup.ts';
@@ -31,7 +32,6 @@ import { createAlert } from '#node/admin/server/api/alert-source.ts';
 import { pruneConversationsJob } from '#node/mail/protect/requests/conversations.ts';
 import type { ClockDoubt } from '#node/platform/clock/clock-watch.ts';
 import { type Layout, layoutOf } from '#node/platform/config/layout.ts';
-import { concurrencyLimit } from '#node/platform/runtime/concurrency-limit.ts';
 import { openMarkStore } from '#node/storage/conversations/mark-store.ts';
 import { newRecordFileName } from '#node/storage/decisions/record-file.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
@@ -102,7 +102,7 @@ async function openGateway(folders = layout) {
         traces,
         tally,
         alertMonitor,
-        oneAtATime: concurrencyLimit(1),
+        removalLock: new Lock(),
       });
       await retention
         .poll(new AbortController().signal)

@@ -5,6 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
+import { Lock } from '#domain/kernel/lock.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { oneLine } from '#domain/users/cell-values.ts';
 import type { ExchangeRequest, FetchFailure, FetchPort } from '#node/platform/fetch/port.ts';
@@ -121,7 +122,7 @@ export function cloudApi(
 ): CloudApi {
   const deadlineMs = nowMs() + READ_MS_MAX;
   const limited = concurrencyLimit(REQUESTS_AT_ONCE);
-  const oneAtATime = concurrencyLimit(1);
+  const tokenLock = new Lock();
   let paused: Promise<unknown> = Promise.resolve();
   let token: { readonly text: string; readonly renewAtMs: number } | null = null;
   let isClosed = false;
@@ -169,7 +170,7 @@ export function cloudApi(
   }
 
   const accessToken = (): Promise<string> =>
-    oneAtATime(async () => {
+    tokenLock.run(async () => {
       if (token && nowMs() < token.renewAtMs) return token.text;
       const { status, body } = await send(protocol.tokenUrl, async () => ({
         method: 'POST',
