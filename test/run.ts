@@ -1,19 +1,27 @@
 /** Runs checks and tests, and ends with the line `N passed, N failed`. See docs/development/developing.md. */
 import { join } from 'node:path';
 import { measureCoverage } from './support/runner/coverage.ts';
+import { saveDurations } from './support/runner/durations.ts';
 import { ensurePackages, missingPackages } from './support/runner/packages.ts';
 import { Report } from './support/runner/report.ts';
+import { Results } from './support/runner/results.ts';
 import { runFiles } from './support/runner/run-files.ts';
 import { type Selection, select, USAGE } from './support/runner/selection.ts';
 import { runStaticChecks } from './support/runner/static-checks.ts';
 import { SUITES, suiteOf } from './support/runner/suites.ts';
 import { watch } from './support/runner/watch.ts';
 
-async function run({ files, packages, withChecks, namePattern }: Selection): Promise<number> {
+async function run(selection: Selection): Promise<number> {
+  const { files, packages, withChecks, namePattern } = selection;
+  const results = new Results();
+  if (selection.resumes && !results.canResume) {
+    console.error('--resume needs a git checkout without uncommitted changes.');
+    return 1;
+  }
   const report = new Report({ verbose: files.length === 1, isFiltered: namePattern !== undefined });
   for (const suite of SUITES) {
-    const own = files.filter((file) => suiteOf(file) === suite);
-    if (own.length > 0) await report.section(suite.folder, () => runFiles(suite, own, report, namePattern));
+    if (files.some((file) => suiteOf(file) === suite))
+      await report.section(suite.folder, () => runFiles(suite, selection, report, results));
     if (withChecks && suite.isInProcess) await report.section('static checks', () => runStaticChecks(report));
   }
   const missing = report.hasFailed ? missingPackages(packages).join(' ') : '';
@@ -36,6 +44,7 @@ try {
 }
 
 if (selection.mode === 'help') console.log(USAGE);
+else if (selection.mode === 'save-durations') saveDurations(new Results().durations());
 else if (selection.mode === 'watch') process.exitCode = watch(selection);
 else if (selection.mode === 'coverage') process.exitCode = measureCoverage(selection);
 else process.exitCode = await run(selection);

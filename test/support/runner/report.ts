@@ -2,11 +2,18 @@
 import { relative, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { spec, type TestEvent } from 'node:test/reporters';
+import type { PassedRun } from './results.ts';
 
 /** Limits a failure's message in the summary, because a diff of two emails would hide the other failures. */
 const SUMMARY_CHARS = 1500;
 
 type TestError = Error & { failureType?: string; signal?: string | null };
+
+interface Counts {
+  passed: number;
+  failed: number;
+  readonly skipped: string[];
+}
 
 const secondsSince = (startMs: number): string => `${((performance.now() - startMs) / 1000).toFixed(1)} s`;
 
@@ -50,24 +57,33 @@ export class Report {
     if (failure !== null) this.#failures.push(`FAILED ${name}\n${failure.slice(0, SUMMARY_CHARS)}`);
   }
 
-  /** Reports the events of one test process. */
-  async tests(name: string, stream: AsyncIterable<TestEvent>): Promise<void> {
-    const startMs = performance.now();
-    const counts = { passed: 0, failed: 0 };
-    const events = this.#counted(name, stream, counts);
-    if (this.#verbose) return printInFull(events);
-    const all = await Array.fromAsync(events);
-    if (counts.failed > 0) await printInFull(all);
-    const result =
-      counts.failed > 0 ? `✖ ${name}: ${counts.failed} failed` : `✔ ${name}: ${counts.passed} ok`;
-    console.log(`${result} (${secondsSince(startMs)})`);
+  /** Counts a process that passed in an earlier run. */
+  resumed(name: string, { passed, skipped }: PassedRun): void {
+    this.#passed += passed;
+    this.#skipped.push(...skipped);
+    console.log(`✔ ${name}: ${passed} ok (earlier run)`);
   }
 
-  async *#counted(
-    name: string,
-    stream: AsyncIterable<TestEvent>,
-    counts: { passed: number; failed: number },
-  ): AsyncIterable<TestEvent> {
+  /** Reports the events of one test process. */
+  async tests(name: string, stream: AsyncIterable<TestEvent>): Promise<Counts> {
+    const startMs = performance.now();
+    const counts: Counts = { passed: 0, failed: 0, skipped: [] };
+    const events = this.#counted(name, stream, counts);
+    if (this.#verbose) {
+      await printInFull(events);
+    } else {
+      const all = await Array.fromAsync(events);
+      if (counts.failed > 0) await printInFull(all);
+      const result =
+        counts.failed > 0 ? `✖ ${name}: ${counts.failed} failed` : `✔ ${name}: ${counts.passed} ok`;
+      console.log(`${result} (${secondsSince(startMs)})`);
+    }
+    this.#passed += counts.passed;
+    this.#skipped.push(...counts.skipped);
+    return counts;
+  }
+
+  async *#counted(name: string, stream: AsyncIterable<TestEvent>, counts: Counts): AsyncIterable<TestEvent> {
     const unfinished = new Set<string>();
     for await (const event of stream) {
       if (event.type === 'test:enqueue' && !isProcess(event.data)) unfinished.add(event.data.name);
@@ -77,10 +93,9 @@ export class Report {
         continue;
       }
       if (event.type === 'test:pass' && (event.data.skip ?? event.data.todo) !== undefined) {
-        this.#skipped.push(`SKIPPED ${name}: ${event.data.name} (${event.data.skip ?? 'todo'})`);
+        counts.skipped.push(`SKIPPED ${name}: ${event.data.name} (${event.data.skip ?? 'todo'})`);
       } else if (event.type === 'test:pass' && event.data.details.type !== 'suite') {
         counts.passed += 1;
-        this.#passed += 1;
       } else if (event.type === 'test:fail') {
         const { cause, message, failureType, signal } = event.data.details.error as TestError;
         // A suite fails with its tests, and they fail with its hook. Count and print only the cause.

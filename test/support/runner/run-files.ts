@@ -2,11 +2,14 @@
 import { dirname } from 'node:path';
 import { run } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { isDeepStrictEqual } from 'node:util';
 import { buildProgram } from '../build-program.ts';
+import { longestFirst, readDurations } from './durations.ts';
 import { inParallel } from './in-parallel.ts';
 import type { Report } from './report.ts';
+import type { Results } from './results.ts';
 import type { Selection } from './selection.ts';
-import { isExclusive, isStory, type Suite } from './suites.ts';
+import { isExclusive, isStory, type Suite, suiteOf } from './suites.ts';
 
 /** Ends a test that hangs. The longest take a few minutes on a busy machine. */
 const TIMEOUT_MINUTES = 11;
@@ -27,12 +30,32 @@ export function nodeTestArguments({ files, namePattern }: Selection): string[] {
   return ['--test', `--import=${UNIT_GUARD}`, ...filter, ...files];
 }
 
+/** The files of each process, by its name. Starting a process takes longer than most unit tests, so a folder shares one. */
+function groupIntoProcesses(suite: Suite, files: readonly string[]): Map<string, string[]> {
+  const groups = Map.groupBy(files, (file) =>
+    suite.isInProcess && !isStory(file) ? `${dirname(file)}/` : file,
+  );
+  return new Map(Array.from(groups, ([name, group]) => [group.length > 1 ? name : group[0], group]));
+}
+
 export async function runFiles(
   suite: Suite,
-  files: readonly string[],
+  { files: selected, namePattern, resumes }: Selection,
   report: Report,
-  namePattern?: string,
+  results: Results,
 ): Promise<void> {
+  const processes = groupIntoProcesses(
+    suite,
+    selected.filter((file) => suiteOf(file) === suite),
+  );
+  for (const [name, earlier] of resumes ? results.passedAtCommit() : []) {
+    if (!isDeepStrictEqual(earlier.files, processes.get(name))) continue;
+    report.resumed(name, earlier);
+    processes.delete(name);
+  }
+  const files = [...processes.values()].flat();
+  if (files.length === 0) return;
+
   if (!suite.isInProcess && !buildProgram())
     return report.check('build', 'The program could not be built.', 0);
   // These tests load the add-on before a gateway could compile it.
@@ -43,11 +66,9 @@ export async function runFiles(
     : undefined;
 
   const timeout = (suite.timeoutMinutes ?? TIMEOUT_MINUTES) * 60_000 + EXTRA_SECONDS * 1000;
-  // Starting a process takes longer than most unit tests.
-  const processes = Map.groupBy(files, (file) =>
-    suite.isInProcess && !isStory(file) ? dirname(file) : file,
-  );
-  function runProcess([folder, group]: [string, string[]]): Promise<void> {
+  async function runProcess(name: string): Promise<void> {
+    const group = processes.get(name)!;
+    const startMs = performance.now();
     const [first = ''] = group;
     const imports = suite.isInProcess ? [END_OF_FILE, UNIT_GUARD] : [END_OF_FILE];
     const events = run({
@@ -58,10 +79,14 @@ export async function runFiles(
       signal: AbortSignal.timeout(2 * timeout), // A process that is stuck cannot report its own timeout.
       execArgv: imports.flatMap((url) => ['--import', url]),
     });
-    return report.tests(group.length > 1 ? `${folder}/` : first, events);
+    const { passed, failed, skipped } = await report.tests(name, events);
+    const seconds = (performance.now() - startMs) / 1000;
+    if (failed > 0) results.record(name, null);
+    else if (namePattern === undefined) results.record(name, { files: group, passed, skipped, seconds });
   }
-  const { shared = [], exclusive = [] } = Object.groupBy(processes, ([, group]) =>
-    group.some(isExclusive) ? 'exclusive' : 'shared',
+  const names = longestFirst([...processes.keys()], readDurations());
+  const { shared = [], exclusive = [] } = Object.groupBy(names, (name) =>
+    processes.get(name)!.some(isExclusive) ? 'exclusive' : 'shared',
   );
   await inParallel(shared, suite.concurrency, runProcess);
   await inParallel(exclusive, 1, runProcess);

@@ -1,5 +1,6 @@
 /** Turns the runner's command line into the files and checks to run. */
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util';
+import { readDurations, splitByDuration } from './durations.ts';
 import type { PackageName } from './packages.ts';
 import { ciPaths, SUITES, suiteOf, testFiles } from './suites.ts';
 
@@ -10,9 +11,11 @@ Without arguments, runs the unit tests, the static checks and the smoke test.
   PATH…                      only the test files that start with one of these paths
   --test-name-pattern REGEX  only the tests with a matching name
   --suite NAME               one suite: unit, smoke, integration, system or cluster
-  --shard I/N                the Ith of N parts of the selected files
+  --shard I/N                the Ith of N equally long parts of the selected files
   --ci                       the files listed in .ci/tests
   --all                      the static checks and all suites
+  --resume                   skip the files that have passed at this commit
+  --save-durations           copy the durations of earlier runs to test/durations.tsv
   --check                    only the static checks
   --watch                    rerun the unit tests that a change affects
   --coverage                 measure the coverage of the unit tests`;
@@ -24,6 +27,8 @@ const OPTIONS = {
   shard: { type: 'string' },
   ci: flag,
   all: flag,
+  resume: flag,
+  'save-durations': flag,
   check: flag,
   watch: flag,
   coverage: flag,
@@ -31,11 +36,12 @@ const OPTIONS = {
 } as const satisfies ParseArgsOptionsConfig;
 
 export interface Selection {
-  readonly mode: 'run' | 'watch' | 'coverage' | 'help';
+  readonly mode: 'run' | 'watch' | 'coverage' | 'save-durations' | 'help';
   readonly files: readonly string[];
   readonly namePattern: string | undefined;
   /** The user has named paths or tests. */
   readonly isPartial: boolean;
+  readonly resumes: boolean;
   readonly withChecks: boolean;
   /** The packages that the suites of these files need. */
   readonly packages: readonly PackageName[];
@@ -51,26 +57,28 @@ function parse(args: string[]) {
   }
 }
 
-function shardOf(files: readonly string[], shard = '1/1'): string[] {
+function selectShard(files: readonly string[], shard: string | undefined): readonly string[] {
+  if (shard === undefined) return files;
   const [index = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(shard)?.slice(1).map(Number) ?? [];
   if (index < 1 || index > count) throw new Error(`Invalid shard: ${shard}. Example: --shard 2/3`);
-  return files.filter((_, position) => position % count === index - 1);
+  return splitByDuration(files, count, readDurations())[index - 1];
 }
 
 /** Throws an error with a message for the user. */
 export function select(args: string[]): Selection {
   const { values: options, positionals } = parse(args);
-  const mode = (['help', 'watch', 'coverage'] as const).find((name) => options[name]) ?? 'run';
+  const mode =
+    (['help', 'watch', 'coverage', 'save-durations'] as const).find((name) => options[name]) ?? 'run';
   const suite = mode === 'watch' || mode === 'coverage' ? 'unit' : options.suite;
 
   function defaultPaths(): string[] {
-    if (options.check || options.help) return [];
+    if (options.check || options.help || mode === 'save-durations') return [];
     if (suite) return [`test/${suite}/`];
     if (options.ci) return ciPaths();
     return options.all ? ['test/'] : ['test/unit/', 'test/smoke/'];
   }
   const paths = positionals.length > 0 ? positionals : defaultPaths();
-  const files = shardOf(testFiles(paths), options.shard);
+  const files = selectShard(testFiles(paths), options.shard);
   const outside = suite && files.find((file) => !file.startsWith(`test/${suite}/`));
   if (outside) throw new Error(`${outside} is not in the ${suite} suite. Use: npm test -- ${outside}`);
 
@@ -81,6 +89,7 @@ export function select(args: string[]): Selection {
     files,
     namePattern,
     isPartial,
+    resumes: options.resume ?? false,
     withChecks: options.check ?? !(isPartial || suite || options.ci),
     packages: [...new Set(files.map(suiteOf))].flatMap(({ packages }) => packages),
     installsPackages: SUITES.some(({ folder }) => paths.some((path) => folder.startsWith(path))),

@@ -9,7 +9,7 @@ export function sourcesWithHelpers(files: readonly string[]): Map<string, string
   for (const file of pending) {
     const source = readFileSync(file, 'utf8').replace(/^import type [^;]*;|^\s*(\/\/|\/?\*).*/gm, '');
     sources.set(file, source);
-    for (const [, path] of source.matchAll(/'([\w./-]+\.(?:ts|mjs|py))'/g)) {
+    for (const [, path] of source.matchAll(/'#?([\w./-]+\.(?:ts|mjs|py))'/g)) {
       const helper = path.startsWith('test/') ? path : join(dirname(file), path);
       if (/^test\/(?!support\/runner\/)/.test(helper) && existsSync(helper)) pending.add(helper);
     }
