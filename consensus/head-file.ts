@@ -7,10 +7,10 @@
  * events are also replicated elsewhere, writes may be delayed briefly and coalesced, so that this sync does not slow
  * down those that callers wait for.
  */
-import { type FileHandle, open, readFile, rename } from 'node:fs/promises';
+import { type FileHandle, open, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { Lock } from '#domain/kernel/lock.ts';
-import { readIfExists, syncFolder } from './files.ts';
+import { readIfExists, replaceFile, syncFolder } from './files.ts';
 import { decodeState, encodeState, type LogState, STATE_BYTES } from './log-state.ts';
 
 const SLOT_BYTES = 512; // Disks write a 512-byte sector atomically.
@@ -69,16 +69,11 @@ export class HeadFile {
   /** Opens the file for writing. If `initialState` is given, first replaces it with a new file holding that state. */
   static async open(path: string, initialState: LogState | null): Promise<HeadFile> {
     if (initialState) {
-      const temporaryPath = `${path}.new`;
       const bytes = Buffer.alloc(FILE_BYTES);
       encodeState(initialState).copy(bytes, Number(initialState.writes % 2n) * SLOT_BYTES);
       if (initialState.writes > 0n)
         encodeState(initialState).copy(bytes, Number((initialState.writes + 1n) % 2n) * SLOT_BYTES);
-      const file = await open(temporaryPath, 'w', 0o600);
-      await file.writeFile(bytes);
-      await file.sync();
-      await file.close();
-      await rename(temporaryPath, path);
+      await replaceFile(path, [bytes]);
       await syncFolder(dirname(path));
     }
     const bytes = await readFile(path);

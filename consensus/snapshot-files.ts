@@ -6,11 +6,11 @@
  *   "SGSN" | u32 1 | u32 generation | u64 position | 32 hash | data | 32 SHA-256 of all preceding bytes
  */
 import { createHash } from 'node:crypto';
-import { mkdir, open, readdir, rename, rm } from 'node:fs/promises';
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HASH_BYTES, NO_HASH } from './event-codec.ts';
 import type { Head, SnapshotStore } from './event-log.ts';
-import { readIfExists, syncFolder } from './files.ts';
+import { readIfExists, replaceFile, syncFolder } from './files.ts';
 import type { LevelStore } from './level-store.ts';
 
 const FOLDER = 'snapshots';
@@ -30,17 +30,8 @@ export function snapshotFiles(logFolder: string, store: LevelStore): SnapshotSto
       const path = pathOf(name);
       await mkdir(folder, { recursive: true, mode: 0o700 });
       const header = headerOf(at);
-      const temporaryPath = `${path}.new`;
-      const file = await open(temporaryPath, 'w', 0o600);
-      try {
-        await file.writeFile(header);
-        await file.writeFile(data);
-        await file.writeFile(createHash('sha256').update(header).update(data).digest());
-        await file.sync();
-      } finally {
-        await file.close();
-      }
-      await rename(temporaryPath, path);
+      const digest = createHash('sha256').update(header).update(data).digest();
+      await replaceFile(path, [header, data, digest]);
       if (at.position < store.lastRedaction) await rm(path, { force: true });
       await syncFolder(folder);
     },

@@ -1,8 +1,9 @@
 /** `shadow/counts.json`: counts of message copies for the status page. `peer` rewrites it when they change. */
 
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 const count = z.number().int().nonnegative();
 
@@ -43,8 +44,7 @@ const countsSchema = z.object({
 export type ShadowCounts = z.infer<typeof countsSchema>;
 
 export function writeCounts(path: string, counts: ShadowCounts): void {
-  writeFileSync(`${path}.new`, JSON.stringify(counts), { mode: FILE_MODE });
-  renameSync(`${path}.new`, path);
+  replaceFile(path, JSON.stringify(counts), FILE_MODE);
 }
 
 /** Returns null if no counts have been written yet. */

@@ -6,11 +6,12 @@
  * recipients as if its outcome were unknown. That causes duplicates but no loss, so it is not synced.
  */
 
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { bouncedIn, waitingIn } from './progress.ts';
 
 const doneSchema = z.object({
@@ -39,8 +40,7 @@ export function writePriorProgress(
 ): void {
   mkdirSync(layout.spoolDone, { recursive: true, mode: FOLDER_MODE });
   const path = pathOf(layout, spoolId);
-  writeFileSync(`${path}.new`, JSON.stringify({ v: 1, recipients, left, bounced }), { mode: FILE_MODE });
-  renameSync(`${path}.new`, path);
+  replaceFile(path, JSON.stringify({ v: 1, recipients, left, bounced }), FILE_MODE);
 }
 
 /** Returns null if the message was not adopted, or if the file is damaged. */

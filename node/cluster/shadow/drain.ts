@@ -13,12 +13,13 @@
  * result. If the drain is cancelled, the remaining messages are processed here.
  */
 
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { followRunLevel } from '#node/platform/levels/run-level.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -283,8 +284,7 @@ function idleMessages(layout: Layout, { line, queued, held }: MessageLocations):
 }
 
 function writeHandover(path: string, handover: Handover): void {
-  writeFileSync(`${path}.new`, JSON.stringify({ v: 1, ...handover }), { mode: FILE_MODE, flush: true });
-  renameSync(`${path}.new`, path);
+  replaceFile(path, JSON.stringify({ v: 1, ...handover }), FILE_MODE, { sync: 'fsync' });
 }
 
 export function readHandover(path: string): Handover | null {

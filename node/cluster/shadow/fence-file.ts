@@ -11,10 +11,11 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 /** The kernel generates a new value at each boot. */
 export const BOOT_ID_FILE = '/proc/sys/kernel/random/boot_id';
@@ -82,8 +83,7 @@ function writeFence(
   { edition, openUntilNs, askUnless, graceMs }: WrittenFence,
 ): void {
   const stored = { v: 1, bootId: boot, edition, openUntilNs: String(openUntilNs), askUnless, graceMs };
-  writeFileSync(`${path}.new`, JSON.stringify(stored), { mode: WORLD_READABLE_MODE });
-  renameSync(`${path}.new`, path);
+  replaceFile(path, JSON.stringify(stored), WORLD_READABLE_MODE);
 }
 
 /** Returns null if there is no file, as on a standalone gateway. Throws if it is damaged or unreadable. */

@@ -6,9 +6,10 @@
  * power failure it can be empty, and nothing is then accepted until `peer` has rewritten it.
  */
 
-import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { z } from 'zod';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 const CHECK_MS = 250; // A message named with an outdated epoch is still found, since ids are unique and epochs only order them.
 
@@ -70,6 +71,5 @@ export function spoolPolicyFrom(path: string, onError: (error: Error) => void): 
 }
 
 export function writeSpoolPolicy(path: string, policy: SpoolPolicy): void {
-  writeFileSync(`${path}.new`, JSON.stringify(policy), { mode: WORLD_READABLE_MODE });
-  renameSync(`${path}.new`, path);
+  replaceFile(path, JSON.stringify(policy), WORLD_READABLE_MODE);
 }

@@ -8,7 +8,7 @@
  * `web` expires the lines, and removes the folder of a gateway that has sent none for the retention period.
  */
 
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   type ClosableRoute,
@@ -18,6 +18,7 @@ import {
   wholeBody,
 } from '#node/cluster/peer/link/peer-route.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { type RotatedFile, rotatedFile } from '#node/platform/files/rotated-file.ts';
 import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
 
@@ -68,8 +69,7 @@ export function traceCopies(root: string): ClosableRoute {
     copy.file.append(lines);
     copy.at = at;
     const state = join(folder, `${journal}.at`);
-    writeFileSync(`${state}.new`, at, { mode: FILE_MODE });
-    renameSync(`${state}.new`, state);
+    replaceFile(state, at, FILE_MODE);
     return { status: 204 };
   }
 

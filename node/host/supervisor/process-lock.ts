@@ -8,10 +8,11 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 const IGNORED_WRITE_ERRORS = ['ENOSPC', 'EPERM', 'EACCES', 'EEXIST', 'ERR_ACCESS_DENIED'];
 const SQLITE_BUSY = 5;
@@ -63,9 +64,7 @@ function updateOtherCopy(root: string, name: string, holder: LockHolder): void {
 function writeRecord(path: string, holder: LockHolder): void {
   try {
     // Never follow a link: processes with different users share this folder.
-    rmSync(`${path}.tmp`, { force: true });
-    writeFileSync(`${path}.tmp`, JSON.stringify(holder), { mode: FILE_MODE, flag: 'wx' });
-    renameSync(`${path}.tmp`, path);
+    replaceFile(path, JSON.stringify(holder), FILE_MODE, { exclusive: true });
   } catch (error) {
     // The lock works without the record. Writing it can fail on a full disk, if another user has taken the name, or in
     // a unit whose permissions were written for an earlier version.

@@ -1,11 +1,12 @@
 /** The server side of supervisor-client.ts. Handles one request at a time, once the gateway has started. */
-import { renameSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { Lock } from '#domain/kernel/lock.ts';
 import { settingsFileOf } from '#node/platform/config/edit-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { isProcessEnabled, PROCESS_NAMES, type ProcessName } from './process-table.ts';
@@ -103,10 +104,7 @@ function restarter(
 
 /** Atomic, and follows no symbolic link, because the caller can create one in that folder. */
 function replaceInSharedFolder(path: string, text: string): void {
-  const temporary = `${path}.rollback`;
-  rmSync(temporary, { force: true });
-  writeFileSync(temporary, text, { mode: FILE_MODE, flag: 'wx', flush: true });
-  renameSync(temporary, path);
+  replaceFile(path, text, FILE_MODE, { sync: 'fsync', exclusive: true, suffix: '.rollback' });
 }
 
 export async function serveRestarts(

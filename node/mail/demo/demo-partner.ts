@@ -6,7 +6,7 @@
  */
 
 import { createPrivateKey, createPublicKey, generateKeyPair, type KeyObject } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import type { PrivateKey } from 'openpgp';
@@ -23,7 +23,7 @@ import { sessionKeyOf } from '#node/pki/keys/process/openpgp-session.ts';
 import { decapsulateWith, sharedSecretWith, signWith } from '#node/pki/keys/process/private-operations.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { writeDurably } from '#node/storage/queue/durable-file.ts';
+import { replaceDurably } from '#node/storage/queue/durable-file.ts';
 import {
   DEMO_PARTNER,
   DEMO_PARTNER_NAME,
@@ -71,11 +71,11 @@ async function makePartner(layout: Layout, atMs: number): Promise<void> {
   });
   const { privateKey, publicKey } = await promisify(generateKeyPair)('rsa', { modulusLength: RSA_BITS });
   const certificate = await certify(publicKey, atMs);
-  await writeAtomically(openPgpSecretFile(layout), openPgp.secretKey);
-  await writeAtomically(demoOpenPgpFile(layout), openPgp.publicKey);
+  await replaceDurably(openPgpSecretFile(layout), openPgp.secretKey);
+  await replaceDurably(demoOpenPgpFile(layout), openPgp.publicKey);
   const pem = privateKey.export({ format: 'pem', type: 'pkcs8' }) as string;
-  await writeAtomically(smimeSecretFile(layout), Buffer.from(pem));
-  await writeAtomically(demoCertificateFile(layout), certificate.der);
+  await replaceDurably(smimeSecretFile(layout), Buffer.from(pem));
+  await replaceDurably(demoCertificateFile(layout), certificate.der);
 }
 
 /** Issues the certificate from a throwaway CA whose key is discarded. */
@@ -109,16 +109,6 @@ async function certify(publicKey: KeyObject, atMs: number): Promise<X509Certific
 }
 
 const spkiOf = (key: KeyObject): Buffer => key.export({ format: 'der', type: 'spki' });
-
-/** Writes a file durably and atomically, with mode 0600. */
-async function writeAtomically(file: string, content: Uint8Array): Promise<void> {
-  const tempPath = `${file}.draft`;
-  rmSync(tempPath, { force: true });
-  await writeDurably(tempPath, (fd) => {
-    writeFileSync(fd, content);
-  });
-  renameSync(tempPath, file);
-}
 
 export type PartnerPort = Pick<
   KeysPort,

@@ -1,7 +1,8 @@
 /** Writes notes (events that the gateways collect) to the outbox. A note is durable when the call returns. */
 import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeSynced } from '#node/platform/files/write-durable.ts';
+import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { Note, NoteHeader } from './protocol/notes.ts';
@@ -25,7 +26,7 @@ export function noteWriter(folder: string, outbox: Outbox, shared: () => SharedS
     const header: NoteHeader = { v: 1, told: note }; // legacy name
     const sealed = Buffer.concat(new Sealer(Buffer.from(key, 'base64url')).whole(header, []));
     const tempFile = join(folder, randomBytes(16).toString('hex'));
-    writeSynced(tempFile, sealed);
+    writeFileSync(tempFile, sealed, { mode: FILE_MODE, flush: true });
     outbox.put(`n.${newSpoolId('webmail', 1, note.atMs).split('.')[2]}`, tempFile);
   };
 }

@@ -6,7 +6,7 @@
  * most AUTHORITIES_MAX, and unused entries are dropped.
  */
 
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -16,6 +16,7 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 export const AUTHORITIES_MAX = 50; // More than anyone reviews. Each takes a few KB with its certificate.
 const CERTIFICATE_BYTES_MAX = 4096; // Public CAs' certificates are under 2 KB.
@@ -62,10 +63,7 @@ export function watchAuthorities(
     const path = layout.seenAuthorities;
     try {
       mkdirSync(dirname(path), { recursive: true, mode: FOLDER_MODE });
-      writeFileSync(`${path}.new`, JSON.stringify({ v: 1, authorities: [...seen.values()] }), {
-        mode: FILE_MODE,
-      });
-      renameSync(`${path}.new`, path);
+      replaceFile(path, JSON.stringify({ v: 1, authorities: [...seen.values()] }), FILE_MODE);
     } catch {
       // For example, a full disk. Mail keeps flowing, and the next such message retries the write.
     }

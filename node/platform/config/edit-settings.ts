@@ -5,23 +5,11 @@
  * Running processes do not reload the file, and files that the settings refer to are not opened. On SettingsError,
  * whose message is for the operator, the file is unchanged.
  */
-import {
-  accessSync,
-  chmodSync,
-  closeSync,
-  constants,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, relative, resolve } from 'node:path';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
+import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { changedYaml, type EntryChange } from './changed-yaml.ts';
 import { readSettingsText, settingsOfText } from './load-settings.ts';
 import type { Settings } from './settings.ts';
@@ -112,18 +100,10 @@ export function canWriteSettings(running: RunningSettings): boolean {
 }
 
 function replace(path: string, content: string | Uint8Array, mode: number): void {
-  const temporary = `${path}.new`;
   try {
-    rmSync(temporary, { force: true });
-    writeFileSync(temporary, content, { mode, flag: 'wx', flush: true });
-    chmodSync(temporary, mode); // Overrides the umask, so that everyone who could read the file still can.
-    renameSync(temporary, path);
-    const folder = openSync(dirname(path), 'r');
-    try {
-      fsyncSync(folder);
-    } finally {
-      closeSync(folder);
-    }
+    // Everyone who could read the file still can, whatever the umask.
+    replaceFile(path, content, mode, { sync: 'fsync', exclusive: true, ignoreUmask: true, suffix: '.new' });
+    syncFolder(dirname(path));
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code === undefined) throw error;

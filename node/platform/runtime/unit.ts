@@ -3,7 +3,7 @@
  * (docs/development/adr/0019-a-service-for-each-process.md). No privilege is needed to start one: connecting to its
  * socket activates it, and it runs as long as that connection lasts.
  */
-import { chmodSync, existsSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 
 /** Set in each service to the name of its process. */
@@ -25,15 +25,6 @@ export const unitNameOf = (name: string): string => `sealgate-${name}`;
 /** Half-open, so that the end of the service's output marks the end of its process. */
 export const connectToUnit = (name: string): Socket =>
   connect({ path: `${UNIT_SOCKETS}/${name}.sock`, allowHalfOpen: true });
-
-/** Writes the variables and command for a service's next run, in the form of env(1), one argument per line. */
-export function writeUnitVariables(path: string, args: readonly string[]): void {
-  const broken = args.find((arg) => arg.includes('\n'));
-  if (broken !== undefined) throw new Error(`a line break cannot be part of ${JSON.stringify(broken)}`);
-  writeFileSync(`${path}.new`, args.map((arg) => `${arg}\n`).join(''));
-  chmodSync(`${path}.new`, 0o644); // Readable by the service's user, whatever the umask.
-  renameSync(`${path}.new`, path);
-}
 
 /** Whether this process itself was socket-activated. Its children inherit the variables. */
 export const isStartedBySocket = (): boolean =>

@@ -5,13 +5,13 @@
  * cannot feed anything into the pipeline. Requests share the folder of the reports to sign, and so count as unfinished
  * mail for backups and clusters.
  */
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { syncNamesIn } from '#node/storage/spool/folder-sync.ts';
-import { writeDurably } from './durable-file.ts';
+import { replaceDurably } from './durable-file.ts';
 import { isQueueId, queueFileOf } from './queue-header.ts';
 
 const SUFFIX = '.fallback';
@@ -34,9 +34,7 @@ export async function requestFallback({ queueReports }: Layout, request: Fallbac
   mkdirSync(queueReports, { recursive: true, mode: FOLDER_MODE });
   const path = join(queueReports, `${fallbackIdOf(request)}${SUFFIX}`);
   try {
-    rmSync(`${path}.tmp`, { force: true });
-    await writeDurably(`${path}.tmp`, (fd) => writeFileSync(fd, JSON.stringify(request)));
-    renameSync(`${path}.tmp`, path);
+    await replaceDurably(path, JSON.stringify(request));
     await syncNamesIn(queueReports);
   } catch (error) {
     for (const file of [`${path}.tmp`, path]) rmSync(file, { force: true });

@@ -1,5 +1,5 @@
 /** Responds to the requests of webmail pages (node/partners/webmail/protocol/gateway-request.ts), which `send` relays. */
-import { mkdirSync, renameSync, rmSync, watch, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, watch } from 'node:fs';
 import { join } from 'node:path';
 import {
   type GatewayRequest,
@@ -10,6 +10,7 @@ import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const REQUEST_FILE = /^([0-9a-f]{32})\.request$/;
@@ -53,8 +54,7 @@ export function serveRequests({ layout, keys, log }: Ports, handlers: readonly R
     const handler = handlers.find((one) => one.name === name);
     const result = await handler?.run(params).catch((error: Error) => logFailure(name, error));
     const path = join(folder, `${id}.response`);
-    writeFileSync(`${path}.tmp`, sealJson(responseKey, result ?? null), { mode: FILE_MODE });
-    renameSync(`${path}.tmp`, path);
+    replaceFile(path, sealJson(responseKey, result ?? null), FILE_MODE);
   }
 
   const watcher = watch(folder, (_event, file) => {

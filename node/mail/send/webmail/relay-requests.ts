@@ -2,11 +2,12 @@
  * Passes the encrypted requests of webmail servers to `protect`, and its responses back. The two processes exchange
  * them as `<id>.request` and `<id>.response` files (node/mail/protect/webmail/serve-requests.ts).
  */
-import { readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
+import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { ServerClient } from './server-client.ts';
 
@@ -36,8 +37,7 @@ export function requestFiles(folder: string, log: Log): RequestFiles {
         clients.set(id, client);
         setTimeout(expire, LIFETIME_MS, id).unref();
         const path = join(folder, `${id}.request`);
-        writeFileSync(`${path}.tmp`, box, { mode: FILE_MODE });
-        renameSync(`${path}.tmp`, path);
+        replaceFile(path, box, FILE_MODE);
       }
     },
     onFile(file) {
