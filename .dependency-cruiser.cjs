@@ -46,10 +46,11 @@ module.exports = {
       to: { dependencyTypes: ['npm', 'npm-dev', 'npm-optional'], pathNot: 'node_modules/zod/' },
     },
     {
+      // biome.json lists the functions that may be imported from these modules.
       name: 'pure-has-no-io',
       severity: 'error',
       from: { path: '^(domain|projections)/' },
-      to: { dependencyTypes: ['core'], pathNot: '^(node:)?(buffer|url)$' },
+      to: { dependencyTypes: ['core'], pathNot: '^(node:)?(buffer|crypto|url)$' },
     },
     {
       name: 'ui-imports-one-server-type',

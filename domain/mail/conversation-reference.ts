@@ -2,9 +2,10 @@
  * A Message-ID that the gateway adds to a message that it has decrypted. Mail clients copy it into replies
  * (RFC 5322 §3.6.4), so the conversation is recognised without any stored mark. Pure.
  */
+
+import { hash } from 'node:crypto';
 import type { Header } from '#domain/formats/mime/header.ts';
 import { utf8Bytes } from '#domain/formats/mime/text.ts';
-import { sha256Hex } from '#domain/kernel/sha256.ts';
 import { MARK, type Marks } from '#domain/policy/conversation-marks.ts';
 import { type HeaderEdit, replaceNamed } from './rewrite.ts';
 import { idsIn, messageIdKeys } from './thread-keys.ts';
@@ -38,7 +39,7 @@ export function addConversationReference(
   spoolId: string,
 ): HeaderEdit[] {
   const suffix = `.protected${marks & MARK.subjectHidden ? '-subject' : ''}@${domain}>`;
-  const referenceTo = (root: string): string => `<${sha256Hex(root).slice(0, DIGEST_CHARS)}${suffix}`;
+  const referenceTo = (root: string): string => `<${hash('sha256', root).slice(0, DIGEST_CHARS)}${suffix}`;
   const [messageId] = messageIdKeys(header);
   if (messageId === undefined)
     return replaceNamed(header, 'message-id', utf8Bytes(`Message-ID: ${referenceTo(spoolId)}\r\n`));

@@ -1,6 +1,7 @@
 /** The condition on a message's content. It tests the counts that the pipeline has recorded, and never sees text. Pure. */
+
+import { hash } from 'node:crypto';
 import { z } from 'zod';
-import { sha256Hex } from '#domain/kernel/sha256.ts';
 import { type ConditionDefinition, type PartialMatch, text } from './condition-kind.ts';
 import { COUNT_MAX, type ContentQuery, DETECTORS } from './content/content-query.ts';
 import type { Place, PlacedQuery } from './content/inspection.ts';
@@ -56,7 +57,7 @@ export function contentTest(operand: Operand, { lists }: Definitions): ContentTe
 
 function compileTest({ atLeast = 1, unreadable, in: written }: Operand, query: ContentQuery): ContentTest {
   const places = PLACES.filter((place) => written?.includes(place) ?? true);
-  const key = sha256Hex(JSON.stringify([query, places])).slice(0, KEY_CHARS);
+  const key = hash('sha256', JSON.stringify([query, places])).slice(0, KEY_CHARS);
   return {
     search: { key, query, in: places },
     match(recipient) {

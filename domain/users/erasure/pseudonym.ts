@@ -2,7 +2,8 @@
  * What stands for an erased address: a random pseudonym in the event log, and salted digests by which a gateway
  * recognises the address when it meets it again.
  */
-import { sha256Hex } from '#domain/kernel/sha256.ts';
+
+import { hash } from 'node:crypto';
 import { mailboxOf, mentionKey } from './mentions.ts';
 
 export interface Pseudonym {
@@ -30,7 +31,7 @@ export const isPseudonym = (address: string): boolean =>
   /^erased-[0-9a-f]{20}(?:-[0-9a-f]{8})?@/.test(address);
 
 export const addressDigest = (salt: string, address: string): string =>
-  sha256Hex(`${salt} ${mentionKey(address)}`).slice(0, DIGEST_DIGITS);
+  hash('sha256', `${salt} ${mentionKey(address)}`).slice(0, DIGEST_DIGITS);
 
 /** Each alias and subaddress has a variant of the pseudonym, because two streams cannot be merged into one. */
 export function pseudonymFor({ pseudonym, salt, digests }: Pseudonym, name: string): string {

@@ -1,8 +1,6 @@
 /** Which text an erasure takes for a person's, and what it leaves of lists and traces. */
 import assert from 'node:assert/strict';
-import { hash } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { sha256Hex } from '#domain/kernel/sha256.ts';
 import { DataSubject } from '#domain/users/erasure/data-subject.ts';
 import { nameVariants } from '#domain/users/erasure/mentions.ts';
 import { addressDigest, isPseudonym } from '#domain/users/erasure/pseudonym.ts';
@@ -23,11 +21,8 @@ const identity = {
 const subject = new DataSubject(identity, pseudonym, (address) => /^(?:own=ann|ann\+own)@/.test(address));
 
 describe('the digest of an address', () => {
-  it('is SHA-256', () => {
-    for (let length = 0; length < 140; length++) {
-      const text = `${'a'.repeat(length)}ü`;
-      assert.equal(sha256Hex(text), hash('sha256', text));
-    }
+  it('never changes, because it is stored in the event log', () => {
+    assert.equal(addressDigest('salt', 'Änn@example.org'), '7ec6d3b28a4b61ab563a9aa9f631b647');
   });
 });
 
