@@ -9,6 +9,7 @@ import { endOfTag } from '#domain/formats/html/html-tokens.ts';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
 import type { Language } from '#domain/kernel/language.ts';
+import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
 import { applyCustomText, type NoticeText } from '#domain/partners/notices/notice-template.ts';
 import { statusTexts } from './status-texts.ts';
 import { firstTexts, isHtml, type Replacement, replaceText, textOfPart, withReplaced } from './text-parts.ts';
@@ -74,18 +75,16 @@ const NOTICE_STYLE = [
   .map((rule) => `${rule} !important`)
   .join(';');
 
-const escaped = (text: string): string => text.replace(/[&<>"']/g, (c) => `&#${c.charCodeAt(0)};`);
-
 const BUTTON_STYLE =
   'display:inline-block;margin:8px 0 4px;padding:10px 18px;border-radius:6px;background:#1b2733;color:#ffffff;font-weight:bold;text-decoration:none';
 
 function inHtml(html: string, { text, link, label }: BodyNotice, position: 'top' | 'bottom'): string {
-  const address = link === undefined ? '' : escaped(link);
+  const address = link === undefined ? '' : escapeHtml(link);
   const anchor =
     label === undefined
       ? `<a href="${address}">${address}</a>`
-      : `<a href="${address}" style="${BUTTON_STYLE}">${escaped(label)}</a>`;
-  const lines = text.split('\n').map((line) => (line === link ? anchor : escaped(line)));
+      : `<a href="${address}" style="${BUTTON_STYLE}">${escapeHtml(label)}</a>`;
+  const lines = text.split('\n').map((line) => (line === link ? anchor : escapeHtml(line)));
   const noticeHtml = `<div style="${NOTICE_STYLE}">${lines.join('<br>')}</div>`;
   const { markup, end } = withoutHidden(html);
   const body = markup.search(/<body[\s>]/i);

@@ -3,6 +3,7 @@
  * basic formatting of the rich text.
  */
 import type { Buffer } from 'node:buffer';
+import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
 import { TnefError } from './byte-cursor.ts';
 import { RtfReader, type RtfStyle, type RtfWriter } from './rtf-reader.ts';
 
@@ -77,9 +78,6 @@ class PlainWriter implements RtfWriter {
   }
 }
 
-const escaped = (text: string): string =>
-  text.replace(/[&<>"]/g, (c) => ({ '&': '&amp;', '<': '&lt;', '>': '&gt;' })[c] ?? '&quot;');
-
 /** Renders paragraphs, tables, links and character formatting as HTML. */
 class HtmlWriter implements RtfWriter {
   colours: readonly (string | null)[] = [];
@@ -96,7 +94,7 @@ class HtmlWriter implements RtfWriter {
     const style = [size > 0 ? `font-size:${size / 2}pt` : '', colour > 0 && rgb ? `color:${rgb}` : ''].filter(
       (item) => item !== '',
     );
-    let result = escaped(text).replace(/ {2}/g, ' &nbsp;');
+    let result = escapeHtml(text).replace(/ {2}/g, ' &nbsp;');
     if (struck) result = `<s>${result}</s>`;
     if (underline) result = `<u>${result}</u>`;
     if (italic) result = `<i>${result}</i>`;
@@ -126,7 +124,7 @@ class HtmlWriter implements RtfWriter {
   link(address: string): void {
     // Other schemes could run code in a browser.
     this.#isInLink = /^(?:https?:\/\/|mailto:)/i.test(address);
-    if (this.#isInLink) this.#line += `<a href="${escaped(address)}">`;
+    if (this.#isInLink) this.#line += `<a href="${escapeHtml(address)}">`;
   }
 
   endLink(): void {

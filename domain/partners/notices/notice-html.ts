@@ -6,6 +6,7 @@
  */
 import { contrastColour } from '#domain/kernel/colour.ts';
 import type { Language } from '#domain/kernel/language.ts';
+import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
 import type { Letterhead, NoticeBlock, NoticeButton } from './notice-content.ts';
 import { noticeTexts } from './notice-texts.ts';
 
@@ -20,8 +21,6 @@ const DARK_MODE =
   '.muted{color:#b4bac4!important}' +
   '.code,.other{background:#33373e!important;color:#ffffff!important}' +
   '.button{border-color:#b4bac4!important}}';
-
-const escaped = (text: string): string => text.replace(/[&<>"]/g, (c) => `&#${c.charCodeAt(0)};`);
 
 interface Page {
   readonly language: Language;
@@ -40,7 +39,7 @@ export function noticeHtml(page: Page): string {
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width,initial-scale=1">
 <meta name="color-scheme" content="light dark">
-<title>${escaped(subject)}</title>
+<title>${escapeHtml(subject)}</title>
 <style>${DARK_MODE}</style>
 </head>
 <body class="page" style="margin:0;padding:0;background:#f1f3f5">
@@ -64,9 +63,9 @@ ${footer(letterhead)}
 function heading({ letterhead: { company, colour }, logoUrl }: Page): string {
   const style = `padding:16px 20px;${FONT};font-size:20px;line-height:26px;font-weight:bold;${WRAP}`;
   if (logoUrl === null)
-    return `<td align="left" bgcolor="${colour}" style="${style};color:${contrastColour(colour)}">${escaped(company)}</td>`;
+    return `<td align="left" bgcolor="${colour}" style="${style};color:${contrastColour(colour)}">${escapeHtml(company)}</td>`;
   const size = 'width:auto;height:auto;max-width:100%;max-height:56px';
-  const logo = `<img src="${escaped(logoUrl)}" alt="${escaped(company)}" height="56" style="display:block;border:0;${size}">`;
+  const logo = `<img src="${escapeHtml(logoUrl)}" alt="${escapeHtml(company)}" height="56" style="display:block;border:0;${size}">`;
   return `<td align="left" bgcolor="#ffffff" style="${style};color:#1b1f24;border-bottom:4px solid ${colour}">${logo}</td>`;
 }
 
@@ -76,13 +75,13 @@ function blockHtml(block: NoticeBlock, { language, letterhead }: Page): string {
     const hint = noticeTexts(language)('layout.linkTarget', { host: [...hosts].join(', ') });
     return [
       ...block.buttons.map((button, index) => buttonHtml(button, index === 0 ? letterhead.colour : null)),
-      hosts.size === 0 ? '' : `<p class="muted" style="margin:0 0 16px;${MUTED}">${escaped(hint)}</p>`,
+      hosts.size === 0 ? '' : `<p class="muted" style="margin:0 0 16px;${MUTED}">${escapeHtml(hint)}</p>`,
     ].join('\n');
   }
   if (block.type === 'code') {
     const style =
       "padding:16px 8px;background:#f1f3f5;font:bold 30px/38px Consolas,Menlo,'Courier New',monospace";
-    return `<table ${TABLE} width="100%" style="margin:0 0 16px"><tr><td class="code" align="center" style="${style}">${escaped(block.text)}</td></tr></table>`;
+    return `<table ${TABLE} width="100%" style="margin:0 0 16px"><tr><td class="code" align="center" style="${style}">${escapeHtml(block.text)}</td></tr></table>`;
   }
   if (block.text === '--') return '<hr style="margin:0 0 16px;border:0;border-top:1px solid #8b929c">';
   return `<div style="margin:0 0 16px">${block.text.split('\n').map(lineHtml).join('')}</div>`;
@@ -96,7 +95,7 @@ function lineHtml(line: string): string {
     ...(indent > 0 ? [`margin-left:${indent}px`] : []),
     ...(text.includes('  ') ? ['white-space:pre-wrap'] : []),
   ];
-  return `<div${styles.length > 0 ? ` style="${styles.join(';')}"` : ''}>${escaped(text)}</div>`;
+  return `<div${styles.length > 0 ? ` style="${styles.join(';')}"` : ''}>${escapeHtml(text)}</div>`;
 }
 
 /** `emphasis` is the colour, or null for a secondary button. */
@@ -108,15 +107,17 @@ function buttonHtml({ label, url, isMinor }: NoticeButton, emphasis: string | nu
   const link = `display:block;padding:13px 24px;border-radius:6px;background:${background};color:${contrastColour(background)};${FONT};font-size:17px;line-height:24px;font-weight:bold;text-decoration:none`;
   return (
     `<table ${TABLE} style="margin:0 0 10px"><tr><td class="button${other}" align="center" bgcolor="${background}" style="${cell}">` +
-    `<a${other && ' class="other"'} href="${escaped(url)}" style="${link}">${escaped(label)}</a></td></tr></table>`
+    `<a${other && ' class="other"'} href="${escapeHtml(url)}" style="${link}">${escapeHtml(label)}</a></td></tr></table>`
   );
 }
 
 function footer(letterhead: Letterhead): string {
   const link = (text: string, url: string): string =>
-    `<a class="muted" href="${escaped(url)}" style="color:#525a66">${escaped(text)}</a>`;
+    `<a class="muted" href="${escapeHtml(url)}" style="color:#525a66">${escapeHtml(text)}</a>`;
   const lines = [
-    ...footerLines(letterhead).map(({ text, url }) => (url === undefined ? escaped(text) : link(text, url))),
+    ...footerLines(letterhead).map(({ text, url }) =>
+      url === undefined ? escapeHtml(text) : link(text, url),
+    ),
     letterhead.links.map(({ label, url }) => link(label, url)).join(' · '),
   ].filter((line) => line !== '');
   if (lines.length === 0) return '';

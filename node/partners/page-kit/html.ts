@@ -3,6 +3,8 @@
  *
  * Untrusted text (names, subjects, user input) must be placed only between tags or in quoted attributes.
  */
+import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
+
 export class Html {
   readonly text: string;
   constructor(text: string) {
@@ -11,14 +13,6 @@ export class Html {
 }
 
 type Value = string | number | Html | readonly Html[] | null | false;
-
-const ESCAPES: Readonly<Record<string, string>> = {
-  '&': '&amp;',
-  '<': '&lt;',
-  '>': '&gt;',
-  '"': '&quot;',
-  "'": '&#39;',
-};
 
 export function html(strings: TemplateStringsArray, ...values: readonly Value[]): Html {
   let text = strings[0] ?? '';
@@ -30,5 +24,5 @@ function textOf(value: Value): string {
   if (value === null || value === false) return '';
   if (value instanceof Html) return value.text;
   if (typeof value === 'object') return value.map((one) => one.text).join('');
-  return String(value).replace(/[&<>"']/g, (character) => ESCAPES[character]!);
+  return escapeHtml(String(value));
 }

@@ -3,9 +3,10 @@
  * images and numbers the links. The browser's own restrictions block the rest (node/formats/render/print-page.ts).
  */
 
+import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
 import { LINK_PREFIX } from '#node/formats/pdf/read/imported-pages.ts';
 import { pictureSides } from './css-values.ts';
-import { ELEMENTS_MAX, escaped, parseHtml, TEXT_CHARS_MAX } from './html-tree.ts';
+import { ELEMENTS_MAX, parseHtml, TEXT_CHARS_MAX } from './html-tree.ts';
 import { directUrlOf, type LinkNotes } from './link-notes.ts';
 import { type SymbolFont, symbolFontOf, withoutSymbolFont } from './symbol-fonts.ts';
 
@@ -45,7 +46,7 @@ export function browserPage(html: string, ports: BrowserPagePorts): { html: stri
 
 /** Renders plain text for the same page. */
 export const browserText = (text: string): string =>
-  `<div style="white-space:pre-wrap;overflow-wrap:anywhere">${escaped(text)}</div>`;
+  `<div style="white-space:pre-wrap;overflow-wrap:anywhere">${escapeHtml(text)}</div>`;
 
 /** A table of labels and values. Rows with an empty value are omitted. */
 export const browserTable = (rows: readonly (readonly [string, string])[]): string =>
@@ -53,17 +54,17 @@ export const browserTable = (rows: readonly (readonly [string, string])[]): stri
     .filter(([, value]) => value !== '')
     .map(
       ([label, value]) =>
-        `<tr style="vertical-align:top"><td style="padding-right:1em;color:#616670">${escaped(label)}</td><td style="white-space:pre-line">${escaped(value)}</td></tr>`,
+        `<tr style="vertical-align:top"><td style="padding-right:1em;color:#616670">${escapeHtml(label)}</td><td style="white-space:pre-line">${escapeHtml(value)}</td></tr>`,
     )
     .join('')}</table>`;
 
 export const browserHeading = (kind: string, title: string): string =>
-  `<div style="color:#616670">${escaped(kind)}</div><h2 style="margin:0 0 4px;font-size:1.2em" dir="auto">${escaped(title)}</h2>`;
+  `<div style="color:#616670">${escapeHtml(kind)}</div><h2 style="margin:0 0 4px;font-size:1.2em" dir="auto">${escapeHtml(title)}</h2>`;
 
 export const browserPicture = (address: string, alt: string): string =>
-  `<p><img src="${escaped(address)}" alt="${escaped(alt)}"></p>`;
+  `<p><img src="${escapeHtml(address)}" alt="${escapeHtml(alt)}"></p>`;
 
-export const browserRemark = (text: string): string => text && `<i>${escaped(text)}</i>`;
+export const browserRemark = (text: string): string => text && `<i>${escapeHtml(text)}</i>`;
 
 class PageWriter {
   readonly out: string[] = [];
@@ -116,7 +117,7 @@ class PageWriter {
     this.out.push(
       this.#inStyle
         ? truncated.replace(/<\/|<!--|-->/g, ' ').replace(/@page\b/gi, '@x')
-        : escaped(withoutSymbolFont(truncated, this.#fonts.at(-1) ?? null)),
+        : escapeHtml(withoutSymbolFont(truncated, this.#fonts.at(-1) ?? null)),
     );
   }
 
@@ -146,9 +147,9 @@ class PageWriter {
   #attribute(key: string, value: string): string[] {
     if (!ATTRIBUTE_NAME.test(key)) return [];
     if (DROPPED_ATTRIBUTE.test(key)) return [];
-    if (key !== 'src' && key !== 'background') return [` ${key}="${escaped(value)}"`];
+    if (key !== 'src' && key !== 'background') return [` ${key}="${escapeHtml(value)}"`];
     const address = this.#imageUrl(value);
-    return address === null ? [] : [` ${key}="${escaped(address)}"`];
+    return address === null ? [] : [` ${key}="${escapeHtml(address)}"`];
   }
 }
 

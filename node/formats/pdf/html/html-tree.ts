@@ -66,10 +66,6 @@ export function parseHtml(html: string, handler: HtmlHandler): void {
   if (!handler.isCut) parser.end();
 }
 
-/** For text and double-quoted attributes. */
-export const escaped = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
-
 class TreeBuilder {
   readonly root: HtmlElement = { tag: 'html', attributes: {}, parent: null, children: [] };
   sheet = '';

@@ -2,6 +2,7 @@
  * The document's metadata as XMP (ISO 32000-2 §14.3.2), encrypted like everything else.
  */
 import { Buffer } from 'node:buffer';
+import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
 
 export interface DocumentFacts {
   readonly title: string;
@@ -11,14 +12,11 @@ export interface DocumentFacts {
   readonly createdMs: number;
 }
 
-const ESCAPES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' };
-
 /** XML 1.0 §2.2 forbids control characters. */
 const escaped = (text: string): string =>
-  text
+  escapeHtml(text)
     .toWellFormed()
-    .replace(/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g, '')
-    .replace(/[&<>]/g, (c) => ESCAPES[c]!);
+    .replace(/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g, '');
 
 export function metadataXml({ title, author, language, createdMs }: DocumentFacts): Uint8Array {
   const created = new Date(createdMs).toISOString();

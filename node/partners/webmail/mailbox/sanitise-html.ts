@@ -6,8 +6,9 @@
  * (message-document.ts) block scripts and fetches even if something gets past it.
  */
 import type { MimeEntity } from '#domain/formats/mime/tree.ts';
+import { escapeHtml } from '#domain/kernel/text/escape-html.ts';
 import { pictureSides } from '#node/formats/pdf/html/css-values.ts';
-import { ELEMENTS_MAX, escaped, parseHtml, TEXT_CHARS_MAX } from '#node/formats/pdf/html/html-tree.ts';
+import { ELEMENTS_MAX, parseHtml, TEXT_CHARS_MAX } from '#node/formats/pdf/html/html-tree.ts';
 import { symbolFontOf, withoutSymbolFont } from '#node/formats/pdf/html/symbol-fonts.ts';
 import { linkTarget, targetNote } from './link-target.ts';
 
@@ -125,7 +126,7 @@ class Sanitiser implements SanitisedHtml {
     }
     if (this.#link && this.#link.words.length < LINK_TEXT_CHARS_MAX) this.#link.words += truncated;
     this.heightPx += (truncated.trim().length / 40) * 24;
-    this.pieces.push(escaped(withoutSymbolFont(truncated, this.#open.at(-1)?.font ?? null)));
+    this.pieces.push(escapeHtml(withoutSymbolFont(truncated, this.#open.at(-1)?.font ?? null)));
   }
 
   close(tag: string): void {
@@ -139,15 +140,16 @@ class Sanitiser implements SanitisedHtml {
     this.#link = null;
     const note = this.#options.omitsLinkNotes ? null : targetNote(target, linkText);
     // An inline `!important` style overrides all of the message's style sheets.
-    if (note !== null) this.pieces.push(`<span style="${NOTE_STYLE}"> (<bdi>${escaped(note)}</bdi>)</span>`);
+    if (note !== null)
+      this.pieces.push(`<span style="${NOTE_STYLE}"> (<bdi>${escapeHtml(note)}</bdi>)</span>`);
   }
 
   #linkTo(href: string | undefined): string {
     const target = href === undefined ? null : linkTarget(href);
     if (target === null) return '';
-    if (target.startsWith('#')) return ` href="${escaped(target)}"`;
+    if (target.startsWith('#')) return ` href="${escapeHtml(target)}"`;
     this.#link = { target, words: '' };
-    const address = escaped(target);
+    const address = escapeHtml(target);
     return ` href="${address}" title="${address}" target="_blank" rel="noopener noreferrer"`;
   }
 
@@ -157,7 +159,7 @@ class Sanitiser implements SanitisedHtml {
       if (!ATTRIBUTES.has(key) || (key === 'title' && this.#link !== null)) continue;
       if (key === 'style') this.#inspectStyle(value);
       if (key === 'bgcolor' || key === 'color') this.hasColours = true;
-      this.pieces.push(` ${key}="${escaped(value)}"`);
+      this.pieces.push(` ${key}="${escapeHtml(value)}"`);
     }
   }
 
@@ -180,19 +182,19 @@ class Sanitiser implements SanitisedHtml {
     }
     this.pieces.length = start;
     const altText = alt.replace(/\s+/g, ' ').trim();
-    if (altText !== '') this.pieces.push(`<i>[<bdi>${escaped(altText)}</bdi>]</i>`);
+    if (altText !== '') this.pieces.push(`<i>[<bdi>${escapeHtml(altText)}</bdi>]</i>`);
   }
 
   /** Returns false if there is no image to show. */
   #source(key: string, rawSource: string): boolean {
     const source = rawSource.trim();
     if (/^data:image\//i.test(source)) {
-      this.pieces.push(` ${key}="${escaped(source)}"`);
+      this.pieces.push(` ${key}="${escapeHtml(source)}"`);
       return true;
     }
     if (isRemote(source)) {
       if (!this.#options.showsRemoteImages) this.blocksImages = true;
-      else this.pieces.push(` ${key}="${escaped(source.replace(/^(?:http:)?\/\//i, 'https://'))}"`);
+      else this.pieces.push(` ${key}="${escapeHtml(source.replace(/^(?:http:)?\/\//i, 'https://'))}"`);
       return this.#options.showsRemoteImages;
     }
     const entity = this.#options.picture(source);

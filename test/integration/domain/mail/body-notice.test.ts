@@ -32,7 +32,7 @@ describe('the notice in the body', () => {
     assert.match(plain ?? '', /^Geprüft: <ok> & gültig\s+Grüße/);
     assert.match(
       html ?? '',
-      /<body class="a>b"><div style="[^"]+">Geprüft: &#60;ok&#62; &#38; gültig<\/div><p>/,
+      /<body class="a>b"><div style="[^"]+">Geprüft: &lt;ok&gt; &amp; gültig<\/div><p>/,
     );
     assert.ok(top?.toString().includes('\r\n\r\nkeep me\r\n--m--'));
     const [below, markup] = textsOf(noticed(mail, 'bottom'));

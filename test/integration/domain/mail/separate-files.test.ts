@@ -39,7 +39,7 @@ describe('detached attachments', () => {
     assert.ok(!rest.includes('content of'));
     const [plain = '', html = ''] = textsOf(rest);
     assert.match(plain, /^Your files:\s+https:\/\/mail\S+\s+Here they are\./);
-    assert.match(html, /<a href="https:\/\/mail\.example\.org\/letters\/m\.1\?a=1&#38;b=2">/);
+    assert.match(html, /<a href="https:\/\/mail\.example\.org\/letters\/m\.1\?a=1&amp;b=2">/);
   });
 
   it('are found between the text parts of Apple Mail', () => {

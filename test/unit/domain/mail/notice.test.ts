@@ -91,7 +91,7 @@ describe('an email that the gateway writes', () => {
     );
     assert.match(
       html,
-      /href="https:\/\/secure.example.org\/m\/abc\?a=1&#38;b=2"[^>]*background:#ffd400;color:#000000/,
+      /href="https:\/\/secure.example.org\/m\/abc\?a=1&amp;b=2"[^>]*background:#ffd400;color:#000000/,
     );
     assert.match(rendered({ ...sample('newMessage'), toName: 'Weber, Bob' }).text, /^Dear Sir or Madam,/);
     assert.match(html, /href="tel:\+442079460000"/);
