@@ -18,6 +18,7 @@ import type { GatewayStatus, StatusService } from '#node/admin/features/monitori
 import { CLUSTER_CONDITIONS } from '#node/admin/features/system/cluster/cluster-condition.ts';
 import type { ClusterGlance } from '#node/admin/features/system/cluster/cluster-types.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { isLoopbackPeer } from '#node/platform/auth/peer-list.ts';
 import type { DrillResponder } from '#node/platform/http/drill-responder.ts';
 import { isProxied } from '#node/platform/proxy-protocol/listener.ts';
 
@@ -35,7 +36,7 @@ function isLocal(request: FastifyRequest): boolean {
   if (isProxied(request.raw.socket)) return false;
   const { remoteAddress } = request.raw.socket;
   const forwarded = request.headers.forwarded ?? request.headers['x-forwarded-for'];
-  return /^(::1|127\.|::ffff:127\.)/.test(remoteAddress ?? '') && forwarded === undefined;
+  return isLoopbackPeer(remoteAddress ?? '') && forwarded === undefined;
 }
 
 /**

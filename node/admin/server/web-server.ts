@@ -36,6 +36,7 @@ import { type Publications, servePublications } from '#node/partners/key-server/
 import { OpenConnections } from '#node/pki/tls/connection-limits.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { STRICT_TLS } from '#node/pki/tls/strict-tls.ts';
+import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { type DrillResponder, drillResponder } from '#node/platform/http/drill-responder.ts';
 import { securityHeaders } from '#node/platform/http/security-headers.ts';
 import { ownSocket } from '#node/platform/ipc/own-socket.ts';
@@ -171,11 +172,6 @@ export async function startWebServer(context: ProcessContext, deps: WebDeps): Pr
       await socketApp.close();
     },
   };
-}
-
-/** Loopback traffic needs no TLS. */
-function isLoopback(address: string): boolean {
-  return address === 'localhost' || address === '::1' || address.startsWith('127.');
 }
 
 function newApp(

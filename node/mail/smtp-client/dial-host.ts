@@ -9,6 +9,7 @@ import { connect, isIP, isIPv6, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { LRUCache } from 'lru-cache';
 import type { Settings } from '#node/platform/config/settings.ts';
+import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type DeliveryResult, localResult } from './delivery-result.ts';
 import { NO_REQUIREMENT, type TlsRequirement } from './tls/tls-requirement.ts';
@@ -118,8 +119,6 @@ function connected(
 }
 
 export type Source = Partial<Pick<Settings['send'], 'bindAddress' | 'bindAddress6' | 'ipVersions'>>;
-
-const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1';
 
 /** Whether the configured IP versions allow this address (like Postfix's inet_protocols). */
 export const isUsable = (address: string, { ipVersions = 'all' }: Source): boolean =>

@@ -18,3 +18,5 @@ export function peersIn(ranges: readonly string[]): PeerMatcher {
   const list = blockListOf(ranges);
   return (peer) => isIP(peer) !== 0 && list.check(peer, isIPv6(peer) ? 'ipv6' : 'ipv4');
 }
+
+export const isLoopbackPeer: PeerMatcher = peersIn(['127.0.0.0/8', '::1']);

@@ -88,5 +88,6 @@ export function parseNextHop(input: string): HostAndPort | null {
   return { host: `mx:${name}`, port: port === undefined ? null : Number(port) };
 }
 
+/** For a host name or address as it is configured. For a client's address, use `isLoopbackPeer`. */
 export const isLoopback = (address: string): boolean =>
   (isIPv4(address) && address.startsWith('127.')) || address === '::1' || address === 'localhost';

@@ -6,15 +6,13 @@
  */
 import type { IncomingMessage } from 'node:http';
 import type { Server, Socket } from 'node:net';
-import { peersIn } from '#node/platform/auth/peer-list.ts';
+import { isLoopbackPeer, peersIn } from '#node/platform/auth/peer-list.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type ConveyedAddresses, parseProxyHeader } from './header.ts';
 
 const HEADER_TIMEOUT_MS = 5000; // As in Postfix. Covers a TCP retransmission.
 const PENDING_MAX = 1000;
 const WARN_EVERY_MS = 60_000;
-
-const isLoopback = peersIn(['127.0.0.0/8', '::1']);
 
 /** The connections that came through a balancer. Null if it named no client. */
 const proxied = new WeakMap<Socket, ConveyedAddresses | null>();
@@ -48,7 +46,7 @@ export function requireProxyProtocol(
   async function admit(socket: Socket): Promise<void> {
     socket.on('error', () => {}); // `close` follows.
     if (pending.size >= PENDING_MAX) return reject(socket, 'too many connections are waiting for a header');
-    const isRemote = !isLoopback(socket.remoteAddress ?? '');
+    const isRemote = !isLoopbackPeer(socket.remoteAddress ?? '');
     pending.add(socket);
     const outcome = await readHeader(socket);
     pending.delete(socket);
@@ -56,7 +54,7 @@ export function requireProxyProtocol(
     if (outcome === 'closed' || socket.destroyed || !server.listening) return void socket.destroy();
     // A loopback client of another machine is the balancer itself, and must not pass for this machine.
     const { conveyed } = outcome;
-    convey(socket, conveyed && isRemote && isLoopback(conveyed.remoteAddress) ? null : conveyed);
+    convey(socket, conveyed && isRemote && isLoopbackPeer(conveyed.remoteAddress) ? null : conveyed);
     emit('connection', socket);
   }
 

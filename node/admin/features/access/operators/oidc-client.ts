@@ -8,6 +8,7 @@
 import type { Configuration } from 'openid-client';
 import type { Grant } from '#domain/admin/operators/provider-grant.ts';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
+import { isLoopback } from '#node/platform/config/written-settings.ts';
 import { hasOverage, hasUserInfo, offlineAccess, reauthentication, refreshScope } from './oidc-dialect.ts';
 import { oidcTransport } from './oidc-transport.ts';
 import { type OidcChecks, openSecret } from './sealed-values.ts';
@@ -41,8 +42,7 @@ export interface ProviderUser {
 }
 
 /** Loopback traffic needs no TLS. */
-export const isLoopback = ({ hostname }: URL): boolean =>
-  /^(localhost|127(\.\d+){3}|\[::1\])$/.test(hostname);
+export const isLoopbackUrl = ({ hostname }: URL): boolean => isLoopback(hostname.replace(/^\[|\]$/g, ''));
 
 /** OpenID Connect Discovery 1.0 §4. */
 export async function discover(deps: SignInDeps, provider: Provider): Promise<Configuration> {
@@ -51,7 +51,10 @@ export async function discover(deps: SignInDeps, provider: Provider): Promise<Co
   const issuer = new URL(provider.issuer);
   const configuration = await oidc.discovery(issuer, provider.clientId, undefined, authenticate, {
     [oidc.customFetch]: fetch,
-    execute: [oidc.enableNonRepudiationChecks, ...(isLoopback(issuer) ? [oidc.allowInsecureRequests] : [])],
+    execute: [
+      oidc.enableNonRepudiationChecks,
+      ...(isLoopbackUrl(issuer) ? [oidc.allowInsecureRequests] : []),
+    ],
   });
   // Stricter than the library, which accepts Microsoft's shared multi-tenant URL for any tenant.
   const issuerValue = configuration.serverMetadata().issuer;

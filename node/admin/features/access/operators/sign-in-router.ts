@@ -7,7 +7,7 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
-import { isLoopback } from './oidc-client.ts';
+import { isLoopbackUrl } from './oidc-client.ts';
 import { revokeTokensOf } from './revoke-tokens.ts';
 import { factorName, pageOrigin } from './two-factor-procedures.ts';
 
@@ -24,7 +24,7 @@ const callsPerMinute = z
 const id = line(64).min(1);
 const issuer = line(300).refine((text) => {
   const url = URL.parse(text);
-  return url !== null && (url.protocol === 'https:' || (url.protocol === 'http:' && isLoopback(url)));
+  return url !== null && (url.protocol === 'https:' || (url.protocol === 'http:' && isLoopbackUrl(url)));
 }, 'a URL that begins with https://');
 
 const GRACE_HOURS_MAX = 30 * 24;
