@@ -2,9 +2,12 @@
  * Rate limits for operators and API tokens. Each has a token bucket for all calls, and a smaller one for procedures that are
  * declared `costly`. A bucket holds one minute's calls, so a burst of that size is never delayed. Each gateway counts on its own.
  */
+
+import { memoised } from '#domain/kernel/memoised.ts';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { TokenBucket } from '#domain/kernel/token-bucket.ts';
 import type { SecurityLog } from './security-log.ts';
 
-const MINUTE_MS = 60_000;
 const COSTLY_SHARE = 20;
 
 /** Counts a call and returns 0, or refuses it and returns the number of seconds to wait. */
@@ -12,28 +15,24 @@ export type CallLimits = (actor: string, procedure: { name: string; costly?: tru
 
 /** `callsPerMinute` returns 0 for no limit. */
 export function callLimits(callsPerMinute: () => number, nowMs: () => number, warn: SecurityLog): CallLimits {
-  /** `used` drains at the permitted rate. */
-  const buckets = new Map<string, { used: number; atMs: number }>();
+  const buckets = new Map<string, TokenBucket>();
   return (actor, { name, costly }) => {
     const limit = callsPerMinute();
     // Signing out must always work. Passwords and codes have their own lockout.
     if (limit === 0 || name.startsWith('session.')) return 0;
     const atMs = nowMs();
-    const levelOf = (key: string, size: number) => {
-      const before = buckets.get(key) ?? { used: 0, atMs };
-      const drained = (Math.max(0, atMs - before.atMs) * size) / MINUTE_MS;
-      const used = Math.max(0, Math.min(before.used, size) - drained);
-      buckets.set(key, { used, atMs });
-      return { key, used, waitMs: ((used + 1 - size) * MINUTE_MS) / size };
-    };
-    const levels = [levelOf(actor, limit)];
-    if (costly) levels.push(levelOf(`${actor} costly`, Math.ceil(limit / COSTLY_SHARE)));
-    const waitMs = Math.max(...levels.map((level) => level.waitMs));
+    const limitFor = (key: string, capacity: number) => ({
+      bucket: memoised(buckets, key, () => new TokenBucket()),
+      rate: { capacity, periodMs: MINUTE_MS },
+    });
+    const limits = [limitFor(actor, limit)];
+    if (costly) limits.push(limitFor(`${actor} costly`, Math.ceil(limit / COSTLY_SHARE)));
+    const waitMs = Math.max(...limits.map(({ bucket, rate }) => bucket.waitMs(rate, atMs)));
     if (waitMs > 0) {
       warn({ actor, procedure: name }, 'rate limit exceeded');
       return Math.ceil(waitMs / 1000);
     }
-    for (const { key, used } of levels) buckets.set(key, { used: used + 1, atMs });
+    for (const { bucket } of limits) bucket.take();
     return 0;
   };
 }

@@ -2,15 +2,11 @@
 
 import { isIPv6 } from 'node:net';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { TokenBucket } from '#domain/kernel/token-bucket.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import { ipv6Groups } from './client-address.ts';
 
 const CACHE_ENTRIES_MAX = 100_000; // Beyond this, the least recently seen client is evicted.
-
-interface TokenBucket {
-  readonly left: number;
-  readonly atMs: number;
-}
 
 export class RateLimiter {
   readonly #buckets = boundedCache<TokenBucket>(CACHE_ENTRIES_MAX);
@@ -23,13 +19,11 @@ export class RateLimiter {
   /** Takes a token, or returns false if none is left. `limitName` identifies the bucket. */
   take(limitName: string, peer: string, perMinute: number): boolean {
     const key = `${limitName} ${networkOf(peer)}`;
-    const atMs = this.#nowMs();
-    const bucket = this.#buckets.get(key);
-    const refilled = bucket ? bucket.left + ((atMs - bucket.atMs) * perMinute) / MINUTE_MS : perMinute;
-    const left = Math.min(perMinute, refilled);
-    const isAllowed = left >= 1;
-    this.#buckets.set(key, { left: isAllowed ? left - 1 : left, atMs });
-    return isAllowed;
+    const bucket = this.#buckets.get(key) ?? new TokenBucket();
+    this.#buckets.set(key, bucket);
+    if (bucket.waitMs({ capacity: perMinute, periodMs: MINUTE_MS }, this.#nowMs()) > 0) return false;
+    bucket.take();
+    return true;
   }
 }
 

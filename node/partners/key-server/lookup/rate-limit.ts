@@ -6,45 +6,21 @@
  */
 
 import { setTimeout as wait } from 'node:timers/promises';
+import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { type Rate, TokenBucket } from '#domain/kernel/token-bucket.ts';
 import { networkOf } from '#node/platform/auth/lockout.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { PublicKeysPort } from './port.ts';
-
-/** Allows a burst of `most`, refilled by one every `everyMs`. */
-class TokenBucket {
-  readonly #burst: number;
-  readonly #refillMs: number;
-  /** When the bucket will be full again. */
-  #fullAtMs = 0;
-
-  constructor({ most, everyMs }: { readonly most: number; readonly everyMs: number }) {
-    this.#burst = most;
-    this.#refillMs = everyMs;
-  }
-
-  /** Milliseconds until a token is available, or 0. */
-  waitMs(nowMs: number): number {
-    return Math.max(0, this.#fullAtMs - nowMs - (this.#burst - 1) * this.#refillMs);
-  }
-
-  take(nowMs: number): void {
-    this.#fullAtMs = Math.max(this.#fullAtMs, nowMs) + this.#refillMs;
-  }
-
-  refund(): void {
-    this.#fullAtMs -= this.#refillMs;
-  }
-}
 
 /**
  * A partner's gateway that sends a message to 200 users looks up each of them in several ways. The sustained rate of
  * one per second exceeds any real rate of first contacts.
  */
-const QUERIES = { most: 1000, everyMs: 1000 };
+const QUERIES: Rate = { capacity: 1000, periodMs: 1000 * 1000 };
 /** The burst of lookups that may find nothing. At the sustained 60 per hour, a list of 100,000 names takes two months. */
-const GUESSES = { most: 100, everyMs: 60_000 };
+const GUESSES: Rate = { capacity: 100, periodMs: 100 * MINUTE_MS };
 /** The global limit. 100 lookups per second, each a fraction of a millisecond in `web`, use a few per cent of one core. */
-const ALL = { most: 1000, everyMs: 10 };
+const ALL: Rate = { capacity: 1000, periodMs: 10_000 };
 const CLIENTS_MAX = 20_000; // About 4 MB.
 /** A miss is delayed to a multiple of this, so that its timing reveals nothing. */
 const STEP_MS = 50;
@@ -83,13 +59,13 @@ const CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => wait(ms) };
 /** `onFault` is called if the back end does not respond. */
 export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock = CLOCK): Lookup {
   const clients = boundedCache<{ queries: TokenBucket; guesses: TokenBucket }>(CLIENTS_MAX);
-  const all = new TokenBucket(ALL);
+  const all = new TokenBucket();
 
   function clientOf(address: string): { queries: TokenBucket; guesses: TokenBucket } {
     const name = networkOf(address);
     const known = clients.get(name) ?? {
-      queries: new TokenBucket(QUERIES),
-      guesses: new TokenBucket(GUESSES),
+      queries: new TokenBucket(),
+      guesses: new TokenBucket(),
     };
     clients.set(name, known);
     return known;
@@ -102,10 +78,13 @@ export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock 
   ): Promise<LookupResult<T>> => {
     const startMs = clock.nowMs();
     const { queries, guesses } = clientOf(address);
-    const buckets = [queries, guesses, all];
-    const waitMs = Math.max(...buckets.map((bucket) => bucket.waitMs(startMs)));
+    const waitMs = Math.max(
+      queries.waitMs(QUERIES, startMs),
+      guesses.waitMs(GUESSES, startMs),
+      all.waitMs(ALL, startMs),
+    );
     if (waitMs > 0) return { kind: 'too-many', waitMs };
-    for (const bucket of buckets) bucket.take(startMs);
+    for (const bucket of [queries, guesses, all]) bucket.take();
     let known: P | null;
     try {
       known = await query();

@@ -1,0 +1,31 @@
+/** Allows a burst of `capacity` events, and refills continuously at `capacity` tokens per `periodMs`. */
+export interface Rate {
+  readonly capacity: number;
+  readonly periodMs: number;
+}
+
+/**
+ * A rate limiter. It starts full. The rate is passed with each check, so that a changed limit applies at once, and
+ * checking is separate from taking, so that an event can need a token from several buckets.
+ */
+export class TokenBucket {
+  #used = 0;
+  #atMs = 0;
+
+  /** Refills the bucket, and returns the time until it has a token: 0 if it has one now. */
+  waitMs({ capacity, periodMs }: Rate, nowMs: number): number {
+    const elapsedMs = Math.max(0, nowMs - this.#atMs); // The clock may have been set back.
+    this.#used = Math.max(0, Math.min(this.#used, capacity) - (elapsedMs * capacity) / periodMs);
+    this.#atMs = nowMs;
+    return Math.max(0, ((this.#used + 1 - capacity) * periodMs) / capacity);
+  }
+
+  /** Call it only after `waitMs` has returned 0. */
+  take(): void {
+    this.#used += 1;
+  }
+
+  refund(): void {
+    this.#used = Math.max(0, this.#used - 1);
+  }
+}
