@@ -14,7 +14,7 @@ import { interruptedJoin } from '#node/cluster/membership/join/pending-join.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { RunningProcess, StartProcess } from '#node/platform/runtime/running-process.ts';
-import { startJobs } from '#node/platform/runtime/scheduler.ts';
+import { type Scheduler, startJobs } from '#node/platform/runtime/scheduler.ts';
 import { currentLogFormat } from '#node/storage/ledger/log/format-gate.ts';
 import { loadIdentity } from '#node/storage/ledger/log/identity.ts';
 import { logAsLedger } from '#node/storage/ledger/log/log-as-ledger.ts';
@@ -98,7 +98,7 @@ export const start: StartProcess = async (context) => {
     );
     return {
       async stop() {
-        clearInterval(watching);
+        void watching.stop();
         scrubbing.stop();
         await server.close();
         publishing.stop();
@@ -126,7 +126,7 @@ async function allRead(format: number, { log, cluster }: OpenedLedger): Promise<
 }
 
 /** Logs why appends are rejected, each time the reason changes. */
-function watchStatus(events: LocalLog, log: Log): NodeJS.Timeout {
+function watchStatus(events: LocalLog, log: Log): Scheduler {
   let lastReason = '';
   const check = (): void => {
     const { reason, damagedAt } = events.status();
@@ -139,8 +139,9 @@ function watchStatus(events: LocalLog, log: Log): NodeJS.Timeout {
         'event log rejects appends',
       );
   };
-  check();
-  return setInterval(check, STATUS_EVERY_MS).unref();
+  return startJobs(log, [
+    { name: 'watch the event log', intervalMs: STATUS_EVERY_MS, run: check, runAtStart: true },
+  ]);
 }
 
 function scrubRegularly(events: LocalLog, log: Log): { stop(): void } {

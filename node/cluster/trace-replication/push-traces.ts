@@ -9,6 +9,7 @@
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import { holdersFor } from '#node/cluster/shadow/holder-choice.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
 import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
@@ -39,7 +40,6 @@ export function pushTraces(ports: PushTracesPorts): PushTraces {
   let failing = false;
   let running: Promise<void> | null = null;
   let stopped = false;
-  let timer: NodeJS.Timeout | null = null;
 
   async function put(
     holder: string,
@@ -96,17 +96,13 @@ export function pushTraces(ports: PushTracesPorts): PushTraces {
     return running;
   }
 
-  const tick = async (): Promise<void> => {
-    await push();
-    if (!stopped) timer = setTimeout(() => void tick(), PUSH_MS);
-  };
-  timer = setTimeout(() => void tick(), PUSH_MS);
+  const jobs = startJobs(log, [{ name: 'copy traces', intervalMs: PUSH_MS, run: push }]);
 
   return {
     push,
     async stop() {
       stopped = true;
-      if (timer) clearTimeout(timer);
+      await jobs.stop();
       await running;
     },
   };

@@ -13,6 +13,7 @@ import { FILE_MODE, FOLDER_MODE, WORLD_READABLE_MODE } from '#node/platform/file
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 
 const POLL_MS = 500; // Short for the first start, so that the certificate is in use moments after the CA is created.
 
@@ -62,19 +63,14 @@ export function followCertificate(
 ): () => void {
   if (!process.permission) mkdirSync(folder, { recursive: true, mode: FOLDER_MODE });
   let previous: Buffer | null = null;
-  const poll = (): void => {
-    try {
-      if (readIfExists(publicKeyPath(folder)) === null) makeKey(folder);
-      const found = certificateOf(folder, previous);
-      if (!found) return;
-      previous = found.cert;
-      onCertificate(found);
-    } catch (error) {
-      const { message } = error as Error;
-      log.error({ error: message }, 'could not read the TLS certificate from the internal CA');
-    }
+  const check = async (): Promise<void> => {
+    if (readIfExists(publicKeyPath(folder)) === null) makeKey(folder);
+    const found = certificateOf(folder, previous);
+    if (!found) return;
+    previous = found.cert;
+    onCertificate(found);
   };
-  poll();
-  const timer = setInterval(poll, POLL_MS);
-  return () => clearInterval(timer);
+  return poll(POLL_MS, check, ({ message }) =>
+    log.error({ error: message }, 'could not read the TLS certificate from the internal CA'),
+  );
 }

@@ -16,6 +16,7 @@ import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { settingLocation } from '#node/platform/config/start-problem.ts';
 import { readIfExists, readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 import { followCertificate, type ServerCertificate } from './certificate-folder.ts';
 import { certificatesByHost, hostCertificatesPath, parseHostCertificates } from './host-certificates.ts';
 import { isSharingServer, sharedCertificatePath } from './shared-certificate-file.ts';
@@ -83,19 +84,12 @@ export async function listenerCertificate(
   const stops: (() => void)[] = [];
   function follow(load: () => void): void {
     let lastError = '';
-    const poll = (): void => {
-      try {
-        load();
-      } catch (error) {
-        // The files may be half written. Keep the old certificate and retry.
-        const { message } = error as Error;
-        if (message !== lastError) log.warn({ error: message }, 'could not load the renewed certificate');
-        lastError = message;
-      }
+    // The files may be half written. Keep the old certificate and retry.
+    const onError = ({ message }: Error): void => {
+      if (message !== lastError) log.warn({ error: message }, 'could not load the renewed certificate');
+      lastError = message;
     };
-    poll();
-    const timer = setInterval(poll, pollMs);
-    stops.push(() => clearInterval(timer));
+    stops.push(poll(pollMs, async () => load(), onError));
   }
 
   if (sources.files)

@@ -5,7 +5,9 @@ import { z } from 'zod';
 import { positive } from '#node/platform/config/setting-schemas.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { ipcServer } from '#node/platform/ipc/server.ts';
+import type { Log } from '#node/platform/runtime/log.ts';
 import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { allowedRanges } from './address-guard.ts';
 import { connectTls } from './connect-tls.ts';
 import { changeDirectory, getFromDirectory, searchDirectory } from './directory.ts';
@@ -124,7 +126,7 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   const variable = Object.keys(process.env).find((name) => /^https?_proxy$/i.test(name));
   if (variable && !settings.fetch.proxy)
     log.info({ variable }, 'proxy variable ignored: set fetch.proxy in sealgate.yaml to use a proxy');
-  const scanning = await startScanners(settings);
+  const scanning = await startScanners(settings, log);
   const server = await ipcServer<FetchPort & Partial<ScanCalls>>(layout.fetchSocket, {
     calls: {
       ...scanning?.calls,
@@ -164,19 +166,21 @@ export const start: StartProcess = async ({ settings, layout, log }) => {
   });
   return {
     stop() {
-      clearInterval(scanning?.timer);
+      void scanning?.jobs.stop();
       return server.close();
     },
   };
 };
 
-async function startScanners({ scan, fetch }: Settings) {
+async function startScanners({ scan, fetch }: Settings, log: Log) {
   if (scan.scanners.length === 0) return null;
   const { serveScanners } = await import('./scanners/scanners.ts');
   const also = fetch.tlsCaFile === undefined ? [] : [readFileSync(fetch.tlsCaFile, 'utf8')];
   const { calls, check } = serveScanners(scan.scanners, (host, port) =>
     connectTls({ port, ...tlsOptions(host, { also }) }),
   );
-  check();
-  return { calls, timer: setInterval(check, SCANNER_CHECK_MS) };
+  const jobs = startJobs(log, [
+    { name: 'check scanners', intervalMs: SCANNER_CHECK_MS, run: check, runAtStart: true },
+  ]);
+  return { calls, jobs };
 }

@@ -1,11 +1,11 @@
 /**
  * Calls `run` now, and again `intervalMs` after each call has ended. Returns a function that stops the polling and resolves once the
- * call in progress has ended.
+ * call in progress has ended. Without `onError`, an error counts as a bug: it is not handled, and ends the process.
  */
 export function poll(
   intervalMs: number,
   run: (signal: AbortSignal) => Promise<void>,
-  onError: (error: Error) => void,
+  onError?: (error: Error) => void,
 ): () => Promise<void> {
   const controller = new AbortController();
   const { signal } = controller;

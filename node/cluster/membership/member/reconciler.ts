@@ -37,6 +37,7 @@ import {
   startLocalEtcd,
 } from '#node/cluster/membership/etcd/local-etcd.ts';
 import { trimEtcd } from '#node/cluster/membership/etcd/trim-etcd.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 import type { GatewaysProjection } from '#projections/gateways.ts';
 import { ClusterKeyRotation, type KeyRotationPorts } from './known-keys.ts';
 import { AuthorityRenewalJob, type RenewalPorts } from './renew-authorities.ts';
@@ -60,8 +61,7 @@ export class Reconciler {
   readonly #caRenewal: AuthorityRenewalJob;
   readonly #keyRotation: ClusterKeyRotation;
   #administration: { readonly endpoints: string; readonly access: EtcdAdministration } | null = null;
-  #timer: NodeJS.Timeout | null = null;
-  #running: Promise<void> | null = null;
+  #stopPolling: (() => Promise<void>) | null = null;
   #closed = false;
   #lastProblem = '';
   #ownStep = '';
@@ -91,20 +91,13 @@ export class Reconciler {
   }
 
   start(): void {
-    const tick = async (): Promise<void> => {
-      this.#running = this.#reconcile();
-      await this.#running;
-      if (!this.#closed) this.#timer = setTimeout(() => void tick(), POLL_MS);
-    };
-    void tick();
+    this.#stopPolling = poll(POLL_MS, () => this.#reconcile());
   }
 
   async close(): Promise<void> {
     this.#closed = true;
-    if (this.#timer) clearTimeout(this.#timer);
     this.#administration?.access.close(); // Without a leader, a pending call would take ten seconds to fail.
-    await this.#running;
-    if (this.#timer) clearTimeout(this.#timer);
+    await this.#stopPolling?.();
   }
 
   /** Null on a non-voting gateway. */

@@ -26,6 +26,7 @@ import { clusterKeyHolders, tokenKeyOf } from '#node/pki/keys/cluster-key-holder
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import type { ClusterKeyHolder } from '#node/pki/keys/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { poll } from '#node/platform/runtime/poll.ts';
 import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { type ClusterKey, clusterKeyName, purgeReplacedValues } from './cluster-key.ts';
@@ -60,8 +61,7 @@ interface Gateways {
 
 export class MasterKeyJob {
   readonly #ports: MasterKeyJobPorts;
-  #timer: NodeJS.Timeout | null = null;
-  #running: Promise<void> = Promise.resolve();
+  #stopPolling: (() => Promise<void>) | null = null;
   #closed = false;
   /** The number of completed moves that this process has applied. */
   #movesApplied = 0;
@@ -77,18 +77,12 @@ export class MasterKeyJob {
   }
 
   start(): void {
-    const tick = (): void => {
-      this.#running = this.poll().then(() => {
-        if (!this.#closed) this.#timer = setTimeout(tick, POLL_MS);
-      });
-    };
-    tick();
+    this.#stopPolling = poll(POLL_MS, () => this.poll());
   }
 
   async close(): Promise<void> {
     this.#closed = true;
-    if (this.#timer) clearTimeout(this.#timer);
-    await this.#running;
+    await this.#stopPolling?.();
   }
 
   async poll(): Promise<void> {

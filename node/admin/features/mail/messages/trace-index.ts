@@ -12,6 +12,7 @@
 import { Lock } from '#domain/kernel/lock.ts';
 import type { RecordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
+import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { isSharedNoticeId } from '#node/storage/spool/spool-id.ts';
 import { journalExpirer } from '#node/storage/trace/expire-journals.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
@@ -86,12 +87,12 @@ export async function openTraceIndex(
       });
     await running;
   }
-  const follow = setInterval(() => {
+  const follow = (): Promise<void> =>
     database.use(catchUp).catch((error: Error) => {
       if (!closing.aborted) log.error({ error: error.message }, 'trace journals cannot be read');
     });
-  }, FOLLOW_MS);
-  follow.unref();
+  // Detached, because closing the database interrupts a long run and waits for it.
+  const jobs = startJobs(log, [{ name: 'index traces', intervalMs: FOLLOW_MS, run: follow, detached: true }]);
 
   const query = <T>(read: (store: Store) => Promise<T>): Promise<T> =>
     database.use((store) => catchUp(store).then(() => read(store)));
@@ -130,7 +131,7 @@ export async function openTraceIndex(
       return hasLines || database.use(hasRecords);
     },
     close() {
-      clearInterval(follow);
+      void jobs.stop();
       return database.close();
     },
   };
