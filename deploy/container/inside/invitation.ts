@@ -16,7 +16,7 @@ import { loadSettings, readSettingsText } from '#node/platform/config/load-setti
 import { settingsSchema } from '#node/platform/config/settings.ts';
 import { pathsIn } from '#node/platform/config/settings-files.ts';
 import { SETTINGS_FILE } from '#node/platform/config/settings-path.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import {
   ContainerError,

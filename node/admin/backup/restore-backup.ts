@@ -13,8 +13,8 @@ import { type Manifest, signerFingerprint } from '#node/admin/backup/format/mani
 import { markRestored } from '#node/cluster/shadow/restored-spool.ts';
 import { isLocked, takeLock } from '#node/host/supervisor/process-lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { journalPath } from '#node/storage/queue/queue-state.ts';
 import { mailFolders, ownerFolders } from './data-files.ts';

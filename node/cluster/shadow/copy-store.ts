@@ -13,8 +13,8 @@ import { mkdirSync, readdirSync, renameSync, rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { wholeBody } from '#node/cluster/peer/link/peer-route.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { SPOOL_FILE_SUFFIX, spoolIdOfFile } from '#node/storage/spool/spool-id.ts';
 import { CopyFolder } from './copy-folder.ts';
 

@@ -13,9 +13,9 @@
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { z } from 'zod';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 /** The kernel generates a new value at each boot. */
 export const BOOT_ID_FILE = '/proc/sys/kernel/random/boot_id';

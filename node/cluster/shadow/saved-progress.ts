@@ -7,9 +7,9 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { lastingProgress, outcomesIn, progressCount } from './progress.ts';
 import { type Progress, progressSchema } from './shadow-protocol.ts';
 

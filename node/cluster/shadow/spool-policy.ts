@@ -8,8 +8,8 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { z } from 'zod';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 const CHECK_MS = 250; // A message named with an outdated epoch is still found, since ids are unique and epochs only order them.
 

@@ -17,8 +17,8 @@ import {
   type PeerRequest,
   wholeBody,
 } from '#node/cluster/peer/link/peer-route.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { type RotatedFile, rotatedFile } from '#node/platform/files/rotated-file.ts';
 import { JOURNALS, type JournalName } from '#node/storage/trace/journal.ts';
 

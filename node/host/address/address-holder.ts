@@ -9,7 +9,7 @@
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { isLoopback } from '#node/platform/config/written-settings.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { respondsToHttp } from '#node/platform/ipc/is-listening.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';

@@ -2,10 +2,9 @@
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { Settings } from '#node/platform/config/settings.ts';
-import { writeUnitVariables } from '#node/platform/files/unit-variables.ts';
 import { encodeFrame, frameReader } from '#node/platform/ipc/frame.ts';
 import { SUPERVISOR_VARIABLE } from '#node/platform/runtime/started-by.ts';
-import { connectToUnit, unitNameOf } from '#node/platform/runtime/unit.ts';
+import { connectToUnit, unitNameOf, writeUnitVariables } from '#node/platform/runtime/unit.ts';
 import { passLine, passLines } from '#node/platform/syslog/forward-log.ts';
 import {
   SETTINGS_FOLLOW_VARIABLE,

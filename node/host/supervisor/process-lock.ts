@@ -11,8 +11,8 @@ import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 const IGNORED_WRITE_ERRORS = ['ENOSPC', 'EPERM', 'EACCES', 'EEXIST', 'ERR_ACCESS_DENIED'];
 const SQLITE_BUSY = 5;

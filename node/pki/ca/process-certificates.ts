@@ -15,9 +15,9 @@ import { issueResponderCertificate } from '#node/formats/crypto/x509/issue-respo
 import { isHostName, issueServerCertificate } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { certificatePath, certificatesIn, publicKeyPath } from '#node/pki/tls/certificate-folder.ts';
 import { EXAMPLE_HOSTNAME } from '#node/platform/config/settings.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { execute } from '#node/storage/ledger/execute.ts';

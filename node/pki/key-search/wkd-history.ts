@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 /** Names with the time of their last occurrence, oldest first. */
 const timeline = z.array(z.tuple([z.string(), z.number()])).default(() => []);

@@ -12,8 +12,8 @@ import { z } from 'zod';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 export const INACTIVE_MAX = 5_000;
 export const PER_CHAIN_MAX = 2_000; // So that one CA cannot fill the file.

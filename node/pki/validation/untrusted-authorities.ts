@@ -15,8 +15,8 @@ import type { Verdict } from '#domain/mail/verdict.ts';
 import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 export const AUTHORITIES_MAX = 50; // More than anyone reviews. Each takes a few KB with its certificate.
 const CERTIFICATE_BYTES_MAX = 4096; // Public CAs' certificates are under 2 KB.

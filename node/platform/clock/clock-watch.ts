@@ -5,9 +5,9 @@
 import { z } from 'zod';
 import { CLOCK_TOLERANCE_MS, isTrusted } from '#domain/cluster/clock-drift.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { WORLD_READABLE_MODE } from '#node/platform/files/modes.ts';
 import { publishedFile } from '#node/platform/files/published-file.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const STEP_DOUBT_MS = 5 * 60_000; // Long enough for lookups that failed under the old time to be repeated.

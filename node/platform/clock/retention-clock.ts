@@ -4,9 +4,9 @@
  */
 import { z } from 'zod';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readSaved } from '#node/platform/files/read-if-exists.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 
 const STEP_MS_MAX = DAY_MS; // Allows for a corrected time zone, or a machine that was suspended overnight.
 const DOWNTIME_MS_MAX = 180 * DAY_MS; // Downtime looks like a jump. A wrong year is more likely than a longer one.

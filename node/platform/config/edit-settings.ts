@@ -8,8 +8,8 @@
 import { accessSync, constants, existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, relative, resolve } from 'node:path';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { changedYaml, type EntryChange } from './changed-yaml.ts';
 import { readSettingsText, settingsOfText } from './load-settings.ts';
 import type { Settings } from './settings.ts';

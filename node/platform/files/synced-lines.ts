@@ -7,9 +7,9 @@
 
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { syncFolder } from './atomic/sync-folder.ts';
 import { FILE_MODE } from './modes.ts';
 import { readTextIfExists } from './read-if-exists.ts';
-import { syncFolder } from './sync-folder.ts';
 
 export class SyncedLines {
   readonly #path: string;

@@ -2,9 +2,9 @@
 
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { replaceFile } from './atomic/replace-file.ts';
+import { syncFolder } from './atomic/sync-folder.ts';
 import { FILE_MODE, FOLDER_MODE } from './modes.ts';
-import { replaceFile } from './replace-file.ts';
-import { syncFolder } from './sync-folder.ts';
 
 export function writeDurable(path: string, content: string | Uint8Array, mode = FILE_MODE): void {
   const folder = dirname(path);

@@ -5,6 +5,7 @@
  */
 import { existsSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 
 /** Set in each service to the name of its process. */
 export const UNIT_VARIABLE = 'SEALGATE_UNIT';
@@ -25,6 +26,14 @@ export const unitNameOf = (name: string): string => `sealgate-${name}`;
 /** Half-open, so that the end of the service's output marks the end of its process. */
 export const connectToUnit = (name: string): Socket =>
   connect({ path: `${UNIT_SOCKETS}/${name}.sock`, allowHalfOpen: true });
+
+/** Writes the variables and command for a service's next run, in the form of env(1), one argument per line. */
+export function writeUnitVariables(path: string, args: readonly string[]): void {
+  const broken = args.find((arg) => arg.includes('\n'));
+  if (broken !== undefined) throw new Error(`a line break cannot be part of ${JSON.stringify(broken)}`);
+  const text = args.map((arg) => `${arg}\n`).join('');
+  replaceFile(path, text, 0o644, { ignoreUmask: true }); // The service runs as another user.
+}
 
 /** Whether this process itself was socket-activated. Its children inherit the variables. */
 export const isStartedBySocket = (): boolean =>

@@ -12,8 +12,8 @@ import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { isQueueId } from './queue-header.ts';
 

@@ -6,8 +6,8 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { EventLog, Head, Subscription } from '#consensus/event-log.ts';
 import type { LogHead } from '#domain/formats/smtp/envelope.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const HASH_BYTES = 8; // Enough to tell two histories of one cluster apart.

@@ -18,9 +18,9 @@ import {
 import { dirname, join, resolve } from 'node:path';
 import { ClassicLevel, type DatabaseOptions } from 'classic-level';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { editingFile } from '#node/platform/files/overwrite-lines.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import type { TraceExpiry } from './expiry.ts';
 
 /** The time of the oldest deleted record that the files may still contain. Earlier releases did not record it. */

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { readBackupName } from '#node/admin/backup/format/backup-name.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { isPackaged } from '#node/platform/runtime/unit.ts';
 import { type BackupStore, backupsAmong } from './backup-store.ts';
 

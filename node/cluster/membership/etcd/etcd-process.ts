@@ -11,10 +11,9 @@ import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
-import { writeUnitVariables } from '#node/platform/files/unit-variables.ts';
-import { connectToUnit, isPackaged } from '#node/platform/runtime/unit.ts';
+import { connectToUnit, isPackaged, writeUnitVariables } from '#node/platform/runtime/unit.ts';
 
 const UNIT_START_MS = 20_000;
 const PID_FILE = 'etcd.pid';

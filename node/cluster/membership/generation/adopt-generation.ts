@@ -28,8 +28,8 @@ import {
 } from '#node/cluster/membership/join-protocol.ts';
 import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import type { NewerGeneration } from './newer-generation.ts';
 
 const TIMEOUT_MS = 60_000; // The peer signs certificates and waits for its quorum.

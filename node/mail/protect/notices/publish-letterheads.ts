@@ -1,8 +1,8 @@
 /** Publishes the mail domains' branding for `send`, which has no access to the event log. */
 import { existsSync } from 'node:fs';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { LetterheadFile } from '#node/storage/queue/letterhead-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';

@@ -6,7 +6,7 @@ import { ruleOnlyRecipients } from '#domain/policy/rule-only-recipients.ts';
 import type { DevicesFile } from '#node/mail/receive/devices/device-registry.ts';
 import type { RecipientPolicyFile } from '#node/mail/receive/recipient-policy.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import type { ReadModels } from '#projections/read-models.ts';

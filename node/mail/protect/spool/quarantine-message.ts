@@ -13,7 +13,7 @@ import { holdMail } from '#node/mail/protect/pipeline/enqueue/quarantine.ts';
 import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { damagedHoldId, heldFileOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
 import { type OpenedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import type { Journal } from '#node/storage/trace/journal.ts';

@@ -9,7 +9,7 @@ import { noticesIn } from '#node/cluster/shadow/progress.ts';
 import { withSealedFile } from '#node/mail/protect/context/context.ts';
 import { remainingRecipients } from '#node/mail/protect/pipeline/plan/adopted-message.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import {
   type QueueCopy,
   type SystemQueuePorts,

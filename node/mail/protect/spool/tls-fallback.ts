@@ -13,8 +13,8 @@ import { namesIn } from '#node/cluster/shadow/local-messages.ts';
 import { type ProtectContext, withSealedFile } from '#node/mail/protect/context/context.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import type { Job } from '#node/platform/runtime/scheduler.ts';
 import {
   fallbackRequestFiles,

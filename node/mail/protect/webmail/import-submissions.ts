@@ -32,8 +32,8 @@ import {
 import { type NoteHeader, noteSchema } from '#node/partners/webmail/protocol/notes.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { poll } from '#node/platform/runtime/poll.ts';
 import { isLogUnavailable } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';

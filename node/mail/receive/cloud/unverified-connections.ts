@@ -9,7 +9,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
 const REPORT_INTERVAL_MS = 60_000; // Often enough for a human reader.

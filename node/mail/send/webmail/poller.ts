@@ -9,9 +9,9 @@
 import { watchedFolder } from '#node/mail/send/queue/watched-folder.ts';
 import { type PollResponse, WEBMAIL_FEATURES } from '#node/partners/webmail/protocol/poll.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE } from '#node/platform/files/modes.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import {
   NO_WEBMAIL,

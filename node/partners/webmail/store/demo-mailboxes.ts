@@ -1,7 +1,7 @@
 /** The mailboxes of demo mode's server do not stay on a server that goes live. */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
 
 const CONTENTS = ['rows', 'items', 'posts', 'failed-sign-ins.json'];

@@ -12,8 +12,8 @@ import type { PdfWait } from '#domain/mail/stages.ts';
 import type { RuleFinding } from '#domain/policy/content-facts.ts';
 import type { Method } from '#domain/policy/facts.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { type HeldMail, heldFileOf, holdIdOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
 import { writeSealed } from '#node/storage/spool/write-sealed.ts';
 

@@ -4,8 +4,8 @@ import { mkdirSync, renameSync } from 'node:fs';
 import type { Octets } from '#domain/formats/mime/octets.ts';
 import type { EnvelopeRecipient, SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { syncFolder } from '#node/platform/files/sync-folder.ts';
 import { originalFileOf } from '#node/storage/queue/tls-fallback.ts';
 import { writeSealed } from '#node/storage/spool/write-sealed.ts';
 

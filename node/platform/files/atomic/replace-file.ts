@@ -1,4 +1,8 @@
-/** Replaces a file atomically, by writing a temporary file next to it and renaming that. */
+/**
+ * Replaces a file atomically, by writing a temporary file next to it and renaming that.
+ *
+ * This folder imports only Node.js, so that the settings and the runtime, which `files/` depends on, can use it too.
+ */
 import {
   chmodSync,
   closeSync,

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { replaceFile } from '#node/platform/files/replace-file.ts';
+import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 
 function temporaryFolder(t: TestContext): string {
   const folder = mkdtempSync(join(tmpdir(), 'replace-file-'));
