@@ -8,11 +8,11 @@ import cluster, { type Worker } from 'node:cluster';
 import { fileURLToPath } from 'node:url';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
 import { syncHandler } from '#node/platform/files/delegated-sync.ts';
-import { serveChild } from '#node/platform/runtime/parent-calls.ts';
+import { serveChild } from '#node/platform/ipc/parent-calls.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
 import { virtualListenersIn } from '#node/platform/service-address/service-listeners.ts';
-import type { FrontEndCalls } from './front-end/front-end-calls.ts';
+import type { FrontEndCalls, FrontEndPort } from './front-end/front-end-calls.ts';
 import { type VisitorCalls, visitorFolders } from './visitors/visitor-inbox.ts';
 
 const PROGRAM = fileURLToPath(new URL('./front-end/front-end-process.ts', import.meta.url));
@@ -91,8 +91,10 @@ export async function superviseFrontEnd(
       branding: trackUse(branding),
     };
     const start = () => ({ ...calls.start({}), virtual: virtualListenersIn(settings) });
-    serveChild(worker.process, { ...calls, ...tracked, start, cannotOpen, sync } as never, (error, method) =>
-      log.error({ method, error: error.message }, 'call from the front end failed'),
+    serveChild<FrontEndPort>(
+      worker.process,
+      { ...calls, ...tracked, start, cannotOpen, sync },
+      (error, method) => log.error({ method, error: error.message }, 'call from the front end failed'),
     );
     worker.once('exit', (code) => {
       isOpen.reject(new Error('the front end exited during start-up'));

@@ -19,7 +19,7 @@ export function mailboxCalls(
   session: Session,
   sessions: ReadonlyMap<string, Session>,
   writer: Parameters<SessionDeps['receiver']>[0],
-): Omit<SessionCalls, 'start'> {
+): SessionCalls {
   const { id: sessionId, mailbox, account, ownCounter, network } = session;
 
   async function updateOwner(change: Partial<OwnerRow>): Promise<void> {

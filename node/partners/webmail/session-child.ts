@@ -11,11 +11,11 @@ import { fileURLToPath } from 'node:url';
 import { permissionArguments } from '#node/platform/config/permission-arguments.ts';
 import { syncHandler } from '#node/platform/files/delegated-sync.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
-import { serveChild } from '#node/platform/runtime/parent-calls.ts';
+import { serveChild } from '#node/platform/ipc/parent-calls.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { UNIT_VARIABLE } from '#node/platform/runtime/unit.ts';
-import type { SessionCalls, SessionStart } from './session/session-calls.ts';
+import type { SessionCalls, SessionStart, SessionStartCalls } from './session/session-calls.ts';
 
 const PROGRAM = fileURLToPath(new URL('./session/session-process.ts', import.meta.url));
 const READY_MS = 15_000;
@@ -35,7 +35,7 @@ export interface SessionChild {
   begin(
     start: Omit<SessionStart, 'id' | 'socket' | 'folder' | 'written'>,
     folder: string,
-    calls: Omit<SessionCalls, 'start'>,
+    calls: SessionCalls,
   ): Promise<void>;
 }
 
@@ -61,8 +61,8 @@ export function startSessionChild({ settings, layout, log }: ProcessContext): Se
     },
   });
   const begun = Promise.withResolvers<SessionStart>();
-  const handlers: Record<string, unknown> = { start: () => begun.promise, sync: syncHandler([written]) };
-  serveChild(child, handlers as never, (error, method) =>
+  const handlers: SessionStartCalls = { start: () => begun.promise, sync: syncHandler([written]) };
+  serveChild<SessionStartCalls>(child, handlers, (error, method) =>
     log.error({ method, error: error.message }, 'call from a session process failed'),
   );
   child.once('error', (error) => log.error({ error: error.message }, 'cannot start a session process'));

@@ -75,7 +75,7 @@ async function paired(server: ChildProcess): Promise<WebmailRoute> {
   const { certificate, key } = await makeTlsIdentity('bench', Date.now());
   const way = { name: 'bench', ...token, identity: { certificate, key } };
   const line = serverClient(way, dialHost);
-  await line.send('POST', '/pair', { secret: way.secret, owner: 'bench' });
+  await line.pair({ body: { secret: way.secret, owner: 'bench' } });
   line.close();
   return way;
 }

@@ -5,7 +5,7 @@
 
 import { hash } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
-import { type PollResponse, pollResponseSchema } from '#node/partners/webmail/protocol/poll.ts';
+import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 import { basicSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import type { WebmailFile, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
@@ -51,35 +51,31 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   async function register(): Promise<void> {
     const next = shared;
     if (serverState === null) {
-      await client.send('POST', '/pair', { secret: route.secret, owner: ownerOf(next.settings) });
+      await client.pair({ body: { secret: route.secret, owner: ownerOf(next.settings) } });
       // A poll without a cursor returns at once.
-      ({ features } = await client.call(
-        'GET',
-        `/news?${new URLSearchParams({ gateway })}`,
-        pollResponseSchema,
-      ));
+      ({ features } = await client.poll({ query: { gateway } }));
     }
     if (!isSame(serverState?.settings, next.settings)) {
       const isOpen = features?.includes('open-settings');
-      await client.send('PUT', '/settings', isOpen ? next.settings : basicSettings(next.settings));
+      await client.putSettings({ body: isOpen ? next.settings : basicSettings(next.settings) });
     }
     if (next.hosts && features?.includes('host-certificates') && !isSame(serverState?.hosts, next.hosts))
-      await client.send('PUT', '/hosts', next.hosts);
+      await client.putHosts({ body: next.hosts });
     serverState = next;
   }
 
   async function fetchItem(name: string): Promise<void> {
     const state = submissions.stateOf(name);
-    const path = `/posts/${name}`;
+    const params = { name };
     if (state === 'taken' || state === 'refused') {
-      await client.send('DELETE', path);
+      await client.deleteSubmission({ params });
       acknowledged.delete(name);
       submissions.done(name);
       return;
     }
-    const reservation = `${path}?gateway=${encodeURIComponent(gateway)}`;
+    const reservation = { params, query: { gateway } };
     if (state === 'unknown') {
-      const isAccepted = await client.send('POST', reservation).then(
+      const isAccepted = await client.releaseSubmission(reservation).then(
         () => true,
         (error: ServerError) => {
           if (error.status === 409 || error.status === 404) return false; // Older servers lack the route.
@@ -91,7 +87,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
       return;
     }
     if (state === 'absent') {
-      const found = await client.fetch(reservation).catch((error: ServerError) => {
+      const found = await client.fetchSubmission(reservation).catch((error: ServerError) => {
         if (error.status === 404) return null; // Another gateway has claimed it.
         throw error;
       });
@@ -99,7 +95,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
       await submissions.save(name, found.octets);
     }
     if (acknowledged.has(name)) return;
-    await client.send('PUT', path);
+    await client.confirmSubmission({ params });
     acknowledged.add(name);
   }
 
@@ -120,8 +116,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
     for (let cursor = ''; !stopped; ) {
       if (serverState !== shared) await register();
       const requests = shared.isStandby ? 'standby' : '1';
-      const query = new URLSearchParams({ gateway, mark: cursor, requests });
-      const response = await client.call('GET', `/news?${query}`, pollResponseSchema);
+      const response = await client.poll({ query: { gateway, mark: cursor, requests } });
       if (stopped) return;
       onResponse();
       cursor = response.mark;

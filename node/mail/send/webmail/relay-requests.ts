@@ -47,7 +47,7 @@ export function requestFiles(folder: string, log: Log): RequestFiles {
       remove(file);
       clients
         .get(id)
-        ?.send('PUT', `/requests/${id}`, { box })
+        ?.respond({ params: { id }, body: { box } })
         .catch((error: Error) => log.warn({ error: error.message }, 'cannot respond to a webmail server'));
       clients.delete(id);
     },

@@ -1,6 +1,6 @@
 /** Replicates changes between the webmail servers, and tracks since when each has been behind. */
 
-import { z } from 'zod';
+import type { ReplicatedRow } from '#node/partners/webmail/protocol/link-port.ts';
 import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { type ServerClient, ServerError } from './server-client.ts';
@@ -155,19 +155,6 @@ export function createReplicator(ports: {
   };
 }
 
-const rowSchema = z.object({ key: z.string().max(400), row: z.object({}).loose() });
-const changesSchema = z.object({ changes: z.array(rowSchema.extend({ number: z.number() })) });
-const leaseSchema = z.object({ granted: z.boolean(), store: z.string().max(40), last: z.number() });
-const positionSchema = z.object({ number: z.number() });
-const requestedKeysSchema = z.object({ wanted: z.array(z.string().max(400)) });
-/** An older server sends no `mark` and returns all entries each time. */
-const failedSchema = z
-  .object({ failures: z.array(z.unknown()), right: z.object({}).loose(), mark: z.string().default('') })
-  .loose();
-const lostSchema = z.object({ rows: z.array(rowSchema) });
-
-type Row = z.infer<typeof rowSchema>;
-
 interface CopiedUntil {
   /** False if another gateway holds the replication lease. */
   readonly hasLease: boolean;
@@ -183,18 +170,18 @@ interface CopiedUntil {
  * `ServerError`.
  */
 async function copyMailboxes(from: ServerClient, to: ServerClient, holder: string): Promise<CopiedUntil> {
-  const acquireLease = () => from.call('POST', '/copying', leaseSchema, { holder });
+  const acquireLease = () => from.acquireLease({ body: { holder } });
   const { granted, store, last } = await acquireLease();
-  let { number } = await to.call('GET', `/seen/${store}`, positionSchema);
+  let { number } = await to.getSeen({ params: { store } });
   while (number < last) {
-    const { changes } = await from.call('GET', `/changes?after=${number}`, changesSchema);
+    const { changes } = await from.changes({ query: { after: String(number) } });
     const newest = changes.at(-1);
     if (!newest) break;
     if (!granted) return { hasLease: false, isComplete: false, last };
     const rows = changes.map(({ key, row }) => ({ key, row }));
     await copyRows(from, to, rows);
     number = newest.number;
-    await to.send('PUT', `/seen/${store}`, { number });
+    await to.putSeen({ params: { store }, body: { number } });
     await acquireLease(); // Renews the lease.
   }
   return { hasLease: granted, isComplete: true, last };
@@ -205,38 +192,42 @@ async function copyMailboxes(from: ServerClient, to: ServerClient, holder: strin
  * result. Rejects with `ServerError`.
  */
 async function copyFailedSignIns(from: ServerClient, to: ServerClient, cursor: string): Promise<string> {
-  const path = `/failed-sign-ins?after=${encodeURIComponent(cursor)}`;
-  const { mark: next, failures, right } = await from.call('GET', path, failedSchema);
+  const { mark: next, failures, right } = await from.failedSignIns({ query: { after: cursor } });
   if (failures.length > 0 || Object.keys(right).length > 0)
-    await to.send('PUT', '/failed-sign-ins', { failures, right });
+    await to.mergeFailedSignIns({ body: { failures, right } });
   return next;
 }
 
 /** Restores content that is missing from the disk of `to`. */
 async function replaceLost(from: ServerClient, to: ServerClient): Promise<void> {
-  const { rows } = await to.call('GET', '/lost', lostSchema);
+  const { rows } = await to.lostRows();
   await copyContents(from, to, rows);
 }
 
-async function copyRows(from: ServerClient, to: ServerClient, rows: readonly Row[]): Promise<void> {
-  const response = await to.call('POST', '/rows', requestedKeysSchema, { rows });
+async function copyRows(from: ServerClient, to: ServerClient, rows: readonly ReplicatedRow[]): Promise<void> {
+  const response = await to.mergeRows({ body: { rows } });
   const missingKeys = new Set(response.wanted);
   const missing = rows.filter(({ key }) => missingKeys.has(key));
   await copyContents(from, to, missing);
 }
 
-async function copyContent(from: ServerClient, to: ServerClient, { key, row }: Row): Promise<void> {
-  const path = key.replace(/^item\//, '/items/');
+async function copyContent(from: ServerClient, to: ServerClient, { key, row }: ReplicatedRow): Promise<void> {
+  const [, mailbox = '', name = ''] = key.split('/');
+  const params = { mailbox, name };
   try {
-    const content = await from.fetch(path);
-    await to.upload(`${path}?row=${encodeURIComponent(JSON.stringify(row))}`, content);
+    const content = await from.getItem({ params });
+    await to.putItem({ params, query: { row: JSON.stringify(row) }, content });
   } catch (error) {
     if (error instanceof ServerError && error.status === 404) return; // Deleted in the meantime. The next run copies its updated row.
     throw error;
   }
 }
 
-async function copyContents(from: ServerClient, to: ServerClient, rows: readonly Row[]): Promise<void> {
+async function copyContents(
+  from: ServerClient,
+  to: ServerClient,
+  rows: readonly ReplicatedRow[],
+): Promise<void> {
   const remaining = [...rows];
   const next = async (): Promise<void> => {
     for (let row = remaining.shift(); row; row = remaining.shift()) await copyContent(from, to, row);

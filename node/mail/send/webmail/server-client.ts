@@ -7,12 +7,12 @@
 
 import { Agent, type IncomingMessage, request } from 'node:http';
 import type { Socket } from 'node:net';
-import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import type { TLSSocket } from 'node:tls';
-import type { ZodType } from 'zod';
 import { TIME_HEADER } from '#node/partners/webmail/protocol/gateway-time.ts';
+import { LINK_ROUTES, type LinkPort, type SealedContent } from '#node/partners/webmail/protocol/link-port.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
+import { type Client, portClient } from '#node/platform/ipc/port.ts';
 import type { WebmailProblem, WebmailRoute } from '#node/storage/queue/webmail-state.ts';
 import { securedSocket, WrongServerError } from './webmail-tls.ts';
 
@@ -43,21 +43,15 @@ export class ServerError extends Error {
 
 const KINDS: Readonly<Record<number, WebmailProblem>> = { 403: 'unknown', 409: 'unknown', 507: 'full' };
 
-type Method = 'GET' | 'POST' | 'PUT' | 'DELETE';
-
-export interface Octets {
-  readonly octets: Readable;
-  readonly sizeBytes: number;
+interface LinkRequest {
+  readonly params?: Readonly<Record<string, string>>;
+  readonly query?: Record<string, string>;
+  readonly body?: object;
+  readonly content?: SealedContent;
 }
 
-export interface ServerClient {
+export interface ServerClient extends Client<LinkPort> {
   readonly route: WebmailRoute;
-  /** `body` is sent as JSON. */
-  send(method: Method, path: string, body?: object): Promise<void>;
-  call<T>(method: Method, path: string, schema: ZodType<T>, body?: object): Promise<T>;
-  /** The stream must be read to its end or destroyed. */
-  fetch(path: string): Promise<Octets>;
-  upload(path: string, content: Octets): Promise<void>;
   close(): void;
 }
 
@@ -73,7 +67,11 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
     return undefined;
   };
 
-  function send(method: Method, path: string, content: Buffer | Octets | null): Promise<IncomingMessage> {
+  function send(
+    method: string,
+    path: string,
+    content: Buffer | SealedContent | null,
+  ): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       const headers = { [TIME_HEADER]: Date.now() };
       const httpRequest = request({ agent, method, path, headers, timeout: RESPONSE_TIMEOUT_MS });
@@ -100,9 +98,9 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
   }
 
   async function checked(
-    method: Method,
+    method: string,
     path: string,
-    content: Buffer | Octets | null,
+    content: Buffer | SealedContent | null,
   ): Promise<IncomingMessage> {
     const result = await send(method, path, content);
     const { statusCode = 0 } = result;
@@ -111,34 +109,35 @@ export function serverClient(route: WebmailRoute, dial: DialServer): ServerClien
     throw new ServerError(KINDS[statusCode] ?? 'other', text || `HTTP status ${statusCode}`, statusCode);
   }
 
-  const jsonOf = (body?: object): Buffer | null =>
-    body === undefined ? null : Buffer.from(JSON.stringify(body));
+  async function call(name: keyof LinkPort, linkRequest: LinkRequest | null): Promise<unknown> {
+    const { method, path, response } = LINK_ROUTES[name];
+    const { body, content = null, ...address } = linkRequest ?? {};
+    const sent = body ? Buffer.from(JSON.stringify(body)) : content;
+    const result = await checked(method, requestTarget(path, address), sent);
+    if (response === 'empty') return void result.resume();
+    if (response === 'content')
+      return { octets: result, sizeBytes: Number(result.headers['content-length'] ?? 0) };
+    const text = await textOf(result);
+    try {
+      return response.parse(JSON.parse(text));
+    } catch {
+      throw new ServerError('other', 'invalid response');
+    }
+  }
 
   return {
+    ...portClient<LinkPort>(LINK_ROUTES, call),
     route,
-    async send(method, path, body) {
-      (await checked(method, path, jsonOf(body))).resume();
-    },
-    async call(method, path, schema, body) {
-      const text = await textOf(await checked(method, path, jsonOf(body)));
-      try {
-        return schema.parse(JSON.parse(text));
-      } catch {
-        throw new ServerError('other', 'invalid response');
-      }
-    },
-    async fetch(path) {
-      const octets = await checked('GET', path, null);
-      return { octets, sizeBytes: Number(octets.headers['content-length'] ?? 0) };
-    },
-    async upload(path, content) {
-      (await checked('PUT', path, content)).resume();
-    },
     close() {
       isClosed = true;
       agent.destroy();
     },
   };
+}
+
+function requestTarget(pattern: string, { params = {}, query }: LinkRequest): string {
+  const path = pattern.replace(/:(\w+)/g, (_, name: string) => encodeURIComponent(params[name] ?? ''));
+  return query ? `${path}?${new URLSearchParams(query)}` : path;
 }
 
 /** Connects to the first address at which the expected server answers. */

@@ -1,6 +1,8 @@
 import { join } from 'node:path';
 import type { LimitReached } from '#domain/partners/contact/sending-limits.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
+import type { ItemCalls } from '#node/partners/webmail/mailbox/item-calls.ts';
+import type { Client } from '#node/platform/ipc/port.ts';
 import { SPOOL_FILE_SUFFIX } from '#node/storage/spool/spool-id.ts';
 
 /** The interface between a session and the webmail server for sending and saving what the partner writes. */
@@ -47,3 +49,5 @@ export interface ComposeCalls {
     readonly signIn: readonly SignInMethod[];
   }): Promise<number | null>;
 }
+
+export type ComposeParent = Client<ComposeCalls & ItemCalls>;

@@ -4,8 +4,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { DEFAULT_SIGN_IN } from '#domain/policy/sign-in-methods.ts';
 import type { Keyring, Sealing } from '#node/partners/webmail/mailbox/keyring.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
-import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
-import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
+import type { ComposeParent } from './compose-calls.ts';
 import { type Drafts, draftsOf } from './drafts.ts';
 import { type SealedUploads, sealedUploads } from './sealed-uploads.ts';
 
@@ -28,7 +27,7 @@ interface ComposerConfig {
 
 interface ComposingSession {
   readonly start: ComposerConfig;
-  readonly parent: ParentCalls;
+  readonly parent: ComposeParent;
   readonly keyring: Keyring;
 }
 
@@ -52,7 +51,7 @@ function createComposer({ start, parent, keyring }: ComposingSession): Composer 
     return opening;
   };
   async function sealingFor(original: string): Promise<Sealing> {
-    const rows = original === '' ? [] : await parent.call<readonly ItemRow[]>('items', {});
+    const rows = original === '' ? [] : await parent.items({});
     const row = rows.find(({ name }) => name === original);
     return keyring.sealing(row && (row.signIn ?? DEFAULT_SIGN_IN));
   }

@@ -5,9 +5,9 @@
 import type { Keyring, Sealing } from '#node/partners/webmail/mailbox/keyring.ts';
 import { openMailboxFile } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
-import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
+import type { ComposeParent } from './compose-calls.ts';
 import { type ComposeForm, readDraft, sentHeader, serialiseDraft } from './compose-form.ts';
 import type { SealedUploads } from './sealed-uploads.ts';
 
@@ -40,10 +40,10 @@ export function draftsOf(
   folder: string,
   keyring: Keyring,
   { files, sealingFor }: { files(): Promise<SealedUploads>; sealingFor(original: string): Promise<Sealing> },
-  parent: ParentCalls,
+  parent: ComposeParent,
 ): Drafts {
   const rows = async (): Promise<ItemRow[]> =>
-    (await parent.call<readonly ItemRow[]>('items', {})).filter(({ name }) => name.startsWith('d.'));
+    (await parent.items({})).filter(({ name }) => name.startsWith('d.'));
 
   async function open(row: ItemRow): Promise<ComposeForm> {
     const file = await openMailboxFile(folder, keyring, row);
@@ -59,7 +59,7 @@ export function draftsOf(
     const content = serialiseDraft(form);
     const { signIn, publicKey } = await sealingFor(form.about);
     await (await files()).draft(upload, sentHeader(form, '', content.length, 0), content, publicKey);
-    const saved = await parent.call<number | null>('keepDraft', { name, base: version, upload, signIn });
+    const saved = await parent.keepDraft({ name, base: version, upload, signIn });
     return saved === null ? null : { name, version: saved };
   }
 
@@ -90,7 +90,7 @@ export function draftsOf(
       return { place: copy, isApart: true };
     },
     async remove(name) {
-      if (name.startsWith('d.')) await parent.call('mark', { name, what: 'gone' });
+      if (name.startsWith('d.')) await parent.mark({ name, what: 'gone' });
     },
   };
 }

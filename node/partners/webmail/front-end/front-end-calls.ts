@@ -10,7 +10,11 @@ import type { SharedSettings } from '#node/partners/webmail/protocol/shared-sett
 import type { CodeMessage } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import type { BrandingRequest } from '#node/partners/webmail/protocol/site-branding.ts';
 import type { Removal } from '#node/partners/webmail/store/mailbox-rows.ts';
+import type { VisitorCalls } from '#node/partners/webmail/visitors/visitor-inbox.ts';
 import type { HostCertificates } from '#node/pki/tls/host-certificates.ts';
+import type { SyncPort } from '#node/platform/files/delegated-sync.ts';
+import type { Client, Methods } from '#node/platform/ipc/port.ts';
+import type { VirtualListeners } from '#node/platform/service-address/service-listeners.ts';
 
 /** Identifies a session process, whose password may not have been checked yet. */
 export interface SessionHandle {
@@ -98,3 +102,32 @@ export interface FrontEndCalls extends RelayCall {
   /** The partner chose a language. */
   language(params: { readonly id: string; readonly language: Language }): void;
 }
+
+/** Adds the calls that the front end's supervisor serves itself. */
+export interface FrontEndPort extends FrontEndCalls, VisitorCalls, SyncPort {
+  start(params: Record<never, never>): FrontEndConfig & { readonly virtual: VirtualListeners };
+  /** Takes the properties of the error. */
+  cannotOpen(fault: { readonly message: string }): void;
+}
+
+export type FrontEndParent = Client<FrontEndPort>;
+
+export const FRONT_END_METHODS: Methods<FrontEndPort> = {
+  start: true,
+  cannotOpen: true,
+  sync: true,
+  relay: true,
+  shared: true,
+  branding: true,
+  begin: true,
+  link: true,
+  countRequest: true,
+  next: true,
+  isElsewhere: true,
+  session: true,
+  entered: true,
+  language: true,
+  visitorFolder: true,
+  hasRoomForVisitor: true,
+  sendForVisitor: true,
+};

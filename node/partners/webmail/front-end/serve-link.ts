@@ -24,7 +24,7 @@ import {
   SEND_CODE,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import type { LinkTarget } from './front-end-calls.ts';
-import { addMethod, addressOf } from './session-proxy.ts';
+import { addressOf, callSession } from './session-proxy.ts';
 import { attemptSignIn, failureOf, PASSWORD_CHARS_MAX, type SignInFailure } from './sign-in.ts';
 import { type Site, sharedSettingsOf } from './site.ts';
 
@@ -79,7 +79,7 @@ async function withLink(
   const { token } = request.params;
   const isToken = LINK_TOKEN.test(token);
   const params = { digest: linkDigest(token), browser: site.visitors.browserOf(request) };
-  const target = isToken ? await site.parent.call<LinkTarget | null>('link', params) : null;
+  const target = isToken ? await site.parent.link(params) : null;
   const card = target?.card ? openCard(target.card, token) : null;
   const pageContext = await site.pageContextOf(request, isToken ? `m/${token}` : null, card?.grant.sender);
   if (target?.removal) return sendPage(reply, 404, removedPage(pageContext, target.removal));
@@ -151,7 +151,7 @@ async function signIn(visit: Visit, fields: URLSearchParams): Promise<string | S
   const code = { grant, method, code: (fields.get('code') ?? '').slice(0, CODE_CHARS_MAX) };
   const session = target.session === 'same' ? await site.sessionOf(request) : null;
   if (!session) return attemptSignIn(site, request, reply, { address, password: '', code, next }, view.token);
-  const result = await addMethod(session, code);
+  const result = await callSession(session, 'add-method', code);
   return result === 'complete' ? next : failureOf(result);
 }
 

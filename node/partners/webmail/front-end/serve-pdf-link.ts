@@ -34,7 +34,7 @@ export function servePdfLinks(app: FastifyInstance, site: Site): void {
 }
 
 const targetOf = ({ parent, visitors }: Site, request: Request, token: string) =>
-  parent.call<LinkTarget | null>('link', { digest: linkDigest(token), browser: visitors.browserOf(request) });
+  parent.link({ digest: linkDigest(token), browser: visitors.browserOf(request) });
 
 async function accountCopyOf(site: Site, request: Request, token: string | undefined) {
   const target = token === undefined ? null : await targetOf(site, request, token);

@@ -12,8 +12,7 @@ import {
   RECALL_TOKEN,
   type RecallPageParams,
 } from '#node/partners/webmail/protocol/recall-page.ts';
-import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
-import type { FrontEndCalls } from './front-end-calls.ts';
+import type { FrontEndParent } from './front-end-calls.ts';
 
 /** The paths that the language form may return to. */
 export const RECALL_PATH = /^recall\/[\w-]{40,1500}$/;
@@ -26,7 +25,11 @@ type PageContextOf = (
 ) => Promise<PageContext>;
 
 /** `forms` must parse URL-encoded bodies. */
-export function serveRecall(forms: FastifyInstance, parent: ParentCalls, pageContextOf: PageContextOf): void {
+export function serveRecall(
+  forms: FastifyInstance,
+  parent: FrontEndParent,
+  pageContextOf: PageContextOf,
+): void {
   async function serve(request: FastifyRequest<Route>, reply: FastifyReply): Promise<FastifyReply> {
     const token = request.params['*'];
     const page = Number(/^\d{1,3}$/.exec(String(request.query.page))?.[0] ?? 0);
@@ -36,7 +39,7 @@ export function serveRecall(forms: FastifyInstance, parent: ParentCalls, pageCon
     const fields = isChange ? changeIn(request.body as URLSearchParams) : {};
     const params = RECALL_PAGE.params.safeParse({ token, page, ...fields });
     if (!params.success) return sendError(reply, 400);
-    const shared = await parent.call<Awaited<ReturnType<FrontEndCalls['shared']>>>('shared', {});
+    const shared = await parent.shared({});
     const result = shared && (await callGateway(parent, shared, RECALL_PAGE, params.data));
     const path = `recall/${token}`;
     if (result?.kind !== 'message') {

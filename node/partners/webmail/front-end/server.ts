@@ -9,7 +9,6 @@ import {
   serveStatic,
   UPLOAD_TIMEOUT_MS,
 } from '#node/partners/page-kit/app.ts';
-import type { Branding } from '#node/partners/page-kit/branding.ts';
 import { DEFAULT_BRANDING, type PageContext } from '#node/partners/page-kit/frame.ts';
 import {
   acceptForms,
@@ -37,9 +36,8 @@ import {
 } from '#node/partners/webmail/protocol/invitation-link.ts';
 import { serveVisitors, VISITOR_PATH } from '#node/partners/webmail/visitors/serve-visitors.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { withHostCertificates } from './domain-hosts.ts';
-import type { FrontEndConfig, SessionHandle } from './front-end-calls.ts';
+import type { FrontEndConfig, FrontEndParent, SessionHandle } from './front-end-calls.ts';
 import { serveCode } from './serve-code.ts';
 import { serveForgot } from './serve-forgot.ts';
 import { serveLinks } from './serve-link.ts';
@@ -97,7 +95,7 @@ const SESSION_END_PAGES = [
   ['/too-many-codes', 'tooManyCodes'],
 ] as const;
 
-export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, log: Log): Promise<void> {
+export async function startFrontEnd(start: FrontEndConfig, parent: FrontEndParent, log: Log): Promise<void> {
   const certificate = withHostCertificates(start);
   const isTls = certificate !== null || start.behindTls;
   const app = createPublicApp({
@@ -116,7 +114,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
   const { browserOf, mailboxOfPdf, forget, languageOf, setLanguage } = cookies;
   const sessionOf = async (request: FastifyRequest): Promise<SessionHandle | null> => {
     const browser = browserOf(request);
-    return browser === '' ? null : parent.call<SessionHandle | null>('session', { browser });
+    return browser === '' ? null : parent.session({ browser });
   };
 
   rejectCrossSitePosts(app);
@@ -136,7 +134,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
     domain?: string,
   ): Promise<PageContext> {
     const language = languageOf(request);
-    const branding = await parent.call<Branding | null>('branding', { language, host: request.host, domain });
+    const branding = await parent.branding({ language, host: request.host, domain });
     const root = rootOf(request);
     return { language, branding: branding ?? DEFAULT_BRANDING, root, returnPath };
   }
@@ -254,7 +252,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
       if (!isLanguage(language)) return reply.code(400).send();
       setLanguage(reply, language);
       const session = await sessionOf(request);
-      if (session) await parent.call('language', { id: session.id, language });
+      if (session) await parent.language({ id: session.id, language });
       const isOwnPath = [NEXT_PATH, ACCOUNT_PATH, PDF_SIGN_IN_PATH, RECALL_PATH, VISITOR_PATH].some((form) =>
         form.test(returnPath),
       );
@@ -276,7 +274,7 @@ export async function startFrontEnd(start: FrontEndConfig, parent: ParentCalls, 
         }
         const next = pathOf(request).slice(1);
         const item = request.method === 'GET' ? linkedItem(next) : null;
-        if (item !== null && (await parent.call<boolean>('isElsewhere', { id: session.id, item })))
+        if (item !== null && (await parent.isElsewhere({ id: session.id, item })))
           return showSignIn(request, reply, { address: '', next }, 200, { kind: 'otherMailbox' });
         const isRelayed = await proxyRequest(session, languageOf(request), request, reply);
         return isRelayed ? reply : serveAnonymous(request, reply);

@@ -4,21 +4,16 @@ import { request as httpRequest, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
-import type { TypedCode } from '#node/partners/webmail/protocol/sign-in-requests.ts';
-import {
-  KEY_HEADER,
-  LANGUAGE_HEADER,
-  type SignInForm,
-  type SignInRefusal,
-} from '#node/partners/webmail/session/session.ts';
+import { KEY_HEADER, LANGUAGE_HEADER, type SignInPort } from '#node/partners/webmail/session/session.ts';
+import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
 import type { SessionHandle } from './front-end-calls.ts';
 
-/** Calls one of the routes that a session has for the front end. */
-async function callSession<Result>(
+export async function callSession<Name extends Method<SignInPort>>(
   { socket, key }: SessionHandle,
-  path: string,
-  params: object,
-): Promise<Result> {
+  method: Name,
+  params: Request<SignInPort[Name]>,
+): Promise<Result<SignInPort[Name]>> {
+  const path = `/${method}`;
   const body = JSON.stringify(params);
   const headers = {
     'content-type': 'application/json',
@@ -28,21 +23,15 @@ async function callSession<Result>(
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     httpRequest({ socketPath: socket, method: 'POST', path, headers }, resolve).on('error', reject).end(body);
   });
-  if (response.statusCode === 200) return ((await json(response)) as { readonly result: Result }).result;
+  if (response.statusCode === 200)
+    return ((await json(response)) as { readonly result: Result<SignInPort[Name]> }).result;
   response.resume();
   throw new Error(`session process responded with status ${response.statusCode}`);
 }
 
-export const openSession = (session: SessionHandle, form: SignInForm) =>
-  callSession<'complete' | 'secondFactor' | SignInRefusal>(session, '/open', form);
-
-/** Adds a method to an open session. */
-export const addMethod = (session: SessionHandle, code: TypedCode) =>
-  callSession<'complete' | SignInRefusal>(session, '/add-method', code);
-
 /** Returns null for a PDF's mailbox, or if the session has just ended. */
 export const addressOf = (session: SessionHandle): Promise<string | null> =>
-  callSession<string | null>(session, '/address', {}).catch(() => null);
+  callSession(session, 'address', {}).catch(() => null);
 
 /** Relays the session's response. Returns false, without responding, if the session has ended. */
 export async function proxyRequest(

@@ -5,7 +5,7 @@ import type { SignInError } from '#node/partners/webmail/pages/sign-in-pages.ts'
 import { MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
 import type { SignInForm, SignInRefusal } from '#node/partners/webmail/session/session.ts';
 import type { FrontEndCalls } from './front-end-calls.ts';
-import { openSession } from './session-proxy.ts';
+import { callSession } from './session-proxy.ts';
 import { type Site, sharedSettingsOf } from './site.ts';
 import { mailboxOf, networkDigest } from './visitor.ts';
 
@@ -37,7 +37,7 @@ export async function attemptSignIn(
   const shared = await sharedSettingsOf(site);
   if (!shared) return { status: 503, problem: { kind: 'notReady' } };
   const before = visitors.browserOf(request);
-  let started = await parent.call<SessionStartResult | null>('begin', {
+  let started: SessionStartResult | null = await parent.begin({
     mailbox: code?.grant.mailbox ?? mailboxOf(address, shared.nameKey),
     network: networkDigest(request.ip, shared.nameKey),
     item: /^letters\/(.+)$/.exec(next)?.[1] ?? '',
@@ -47,7 +47,7 @@ export async function attemptSignIn(
   let refusal: SignInRefusal = 'wrong';
   while (started?.kind === 'begun') {
     const { id } = started;
-    const result = await openSession(started, {
+    const result = await callSession(started, 'open', {
       ...form,
       language: visitors.languageOf(request),
       browser: (request.headers['user-agent'] ?? '').slice(0, 500),
@@ -56,11 +56,11 @@ export async function attemptSignIn(
     if (result === 'complete' || result === 'secondFactor') {
       const origin = MAILBOX_NAME.test(address) ? address : link;
       const browser = visitors.setBrowser(reply, randomBytes(32).toString('base64url'), origin);
-      await parent.call('entered', { id, browser, before });
+      await parent.entered({ id, browser, before });
       return result === 'complete' ? next : 'second';
     }
     if (result !== 'wrong') refusal = result;
-    started = await parent.call<SessionStartResult | null>('next', { id });
+    started = await parent.next({ id });
   }
   if (started === null) return failureOf(refusal);
   if (started.kind !== 'wait') return { status: 503, problem: started };

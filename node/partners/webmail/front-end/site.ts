@@ -1,12 +1,11 @@
 /** What the routes of the front end share. */
 import type { FastifyRequest } from 'fastify';
 import type { PageContext } from '#node/partners/page-kit/frame.ts';
-import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
-import type { CountedRequest, FrontEndCalls, SessionHandle } from './front-end-calls.ts';
+import type { CountedRequest, FrontEndParent, SessionHandle } from './front-end-calls.ts';
 import { mailboxOf, networkDigest, type Visitors } from './visitor.ts';
 
 export interface Site {
-  readonly parent: ParentCalls;
+  readonly parent: FrontEndParent;
   readonly visitors: Visitors;
   sessionOf(request: FastifyRequest): Promise<SessionHandle | null>;
   /** `domain` is the mail domain or address whose branding the page has. */
@@ -14,8 +13,7 @@ export interface Site {
 }
 
 /** Returns null if no gateway has connected yet. */
-export const sharedSettingsOf = ({ parent }: Pick<Site, 'parent'>) =>
-  parent.call<ReturnType<FrontEndCalls['shared']>>('shared', {});
+export const sharedSettingsOf = ({ parent }: Pick<Site, 'parent'>) => parent.shared({});
 
 /** Counts a request for a code or a new password against the address and the visitor's network. */
 export const countRequest = (
@@ -24,7 +22,7 @@ export const countRequest = (
   { nameKey }: { readonly nameKey: string },
   address: string,
 ): Promise<CountedRequest> =>
-  parent.call<CountedRequest>('countRequest', {
+  parent.countRequest({
     mailbox: mailboxOf(address, nameKey),
     network: networkDigest(ip, nameKey),
   });

@@ -2,12 +2,8 @@
  * The API that gateways use to talk to a webmail server, over mutual TLS. It is the only port that they need, and the
  * server makes no outgoing connections.
  *
- *   POST /pair          redeems a pairing token's secret
- *   PUT  /settings      SharedSettings
- *   PUT  /hosts         the certificates of the domains' own host names
- *   POST /deliveries    a message (delivery.ts) or a change of access to one (access-change.ts); 204 once it is on stable storage
- *   /news, /posts, /requests: submissions and requests from external users (serve-submissions.ts)
- *   /copying, /changes, /rows, /items, /seen, /lost: replication between two servers (serve-replication.ts)
+ * Its routes are those of protocol/link-port.ts, and `POST /deliveries`. That takes a message (delivery.ts) or a change
+ * of access to one (access-change.ts), and responds with 204 once it is on stable storage.
  */
 
 import { createHash } from 'node:crypto';
@@ -26,6 +22,7 @@ import {
   deliverySchema,
 } from '#node/partners/webmail/protocol/delivery.ts';
 import { type GatewayTime, TIME_HEADER } from '#node/partners/webmail/protocol/gateway-time.ts';
+import { pairRequestSchema } from '#node/partners/webmail/protocol/link-port.ts';
 import {
   type SharedSettings,
   sharedSettingsSchema,
@@ -41,6 +38,7 @@ import type { Log } from '#node/platform/runtime/log.ts';
 import type { HostStore } from './host-store.ts';
 import type { Pairing, PairingResult } from './pairing.ts';
 import { serveReplication } from './serve-replication.ts';
+import { serveRoute } from './serve-route.ts';
 import { type SubmissionsDeps, serveSubmissions } from './serve-submissions.ts';
 
 /** The limit for the JSON that precedes the sealed message in a delivery. */
@@ -140,23 +138,27 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
     return reply.code(status).type('text/plain').send(`${error.message}\n`);
   });
 
-  app.post('/pair', { bodyLimit: PAIR_BYTES_MAX }, async (request, reply) => {
-    const { secret, owner } = z
-      .strictObject({ secret: z.string().max(100), owner: z.string().min(1).max(100) })
-      .parse(request.body);
-    const certificate = certificateOf(request);
-    const result = certificate === '' ? 'no-token' : pairing.pair(certificate, secret, owner);
-    if (result === 'paired') log.info({ certificate: certificate.slice(0, 12) }, 'paired with the gateways');
-    const [status, text] = PAIRING_RESPONSES[result];
-    return reply.code(status).send(text);
-  });
+  serveRoute(
+    app,
+    'pair',
+    async (request, reply) => {
+      const { secret, owner } = pairRequestSchema.parse(request.body);
+      const certificate = certificateOf(request);
+      const result = certificate === '' ? 'no-token' : pairing.pair(certificate, secret, owner);
+      if (result === 'paired')
+        log.info({ certificate: certificate.slice(0, 12) }, 'paired with the gateways');
+      const [status, text] = PAIRING_RESPONSES[result];
+      return reply.code(status).send(text);
+    },
+    { bodyLimit: PAIR_BYTES_MAX },
+  );
 
-  app.put('/settings', async (request, reply) => {
+  serveRoute(app, 'putSettings', async (request, reply) => {
     deps.onSettings(sharedSettingsSchema.parse(request.body));
     return reply.code(204).send();
   });
 
-  app.put('/hosts', async (request, reply) => {
+  serveRoute(app, 'putHosts', async (request, reply) => {
     deps.hosts.save(hostCertificatesSchema.parse(request.body));
     return reply.code(204).send();
   });

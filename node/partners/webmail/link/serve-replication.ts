@@ -1,24 +1,19 @@
 /**
  * Replication between two webmail servers. They never connect to each other; a gateway copies each one's changes to the
  * other (node/mail/send/webmail/replicator.ts). A replacement server receives everything.
- *
- *   POST /copying                 requests the lease to be the replicating gateway
- *   GET  /changes                 rows changed since `after`, at most CHANGES_MAX
- *   POST /rows                    merges rows and returns those whose content is needed
- *   GET  /items/<mailbox>/<name>  an item's sealed content; PUT stores it
- *   GET  /failed-sign-ins         those since `after`, or of the last day; PUT merges them
- *   GET  /seen/<store>            the last change replicated from that store; PUT sets it
- *   GET  /lost                    rows whose files are missing from the disk
  */
+
 import { createReadStream, statSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import type { FastifyInstance } from 'fastify';
 import { z } from 'zod';
 import { DELIVERY_BYTES_MAX, ITEM_NAME, MAILBOX_NAME } from '#node/partners/webmail/protocol/delivery.ts';
+import { leaseRequestSchema, seenRequestSchema } from '#node/partners/webmail/protocol/link-port.ts';
 import { type FailedSignIns, failuresSchema } from '#node/partners/webmail/store/failed-sign-ins.ts';
 import { itemRowSchema, mailboxRowSchema } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import type { Sweep } from '#node/partners/webmail/store/sweep.ts';
+import { serveRoute } from './serve-route.ts';
 
 const LEASE_MS = 60_000;
 const CHANGES_MAX = 500;
@@ -30,8 +25,6 @@ const rowsSchema = z.strictObject({
   rows: z.array(z.object({ key: z.string().regex(KEY), row: z.unknown() })).max(CHANGES_MAX),
 });
 
-type Item = { Params: { mailbox: string; name: string }; Querystring: { row?: string } };
-
 export function serveReplication(
   app: FastifyInstance,
   store: MailboxStore,
@@ -40,14 +33,14 @@ export function serveReplication(
 ): void {
   let lease = { holder: '', untilMs: 0 };
 
-  app.post('/copying', async ({ body }) => {
-    const { holder } = z.strictObject({ holder: z.string().max(100) }).parse(body);
+  serveRoute(app, 'acquireLease', async ({ body }) => {
+    const { holder } = leaseRequestSchema.parse(body);
     const isFree = holder === lease.holder || performance.now() > lease.untilMs;
     if (isFree) lease = { holder, untilMs: performance.now() + LEASE_MS };
     return { granted: isFree, store: store.id, last: store.last };
   });
 
-  app.get<{ Querystring: { after: string } }>('/changes', async ({ query }) => ({
+  serveRoute(app, 'changes', async ({ query }) => ({
     changes: await store.changes(z.coerce.number().nonnegative().parse(query.after), CHANGES_MAX),
   }));
 
@@ -65,12 +58,12 @@ export function serveReplication(
     return [];
   }
 
-  app.post('/rows', async ({ body }) => {
+  serveRoute(app, 'mergeRows', async ({ body }) => {
     const { rows } = rowsSchema.parse(body);
     return { wanted: (await Promise.all(rows.map(({ key, row }) => merge(key, row)))).flat() };
   });
 
-  app.get<Item>('/items/:mailbox/:name', async ({ params: { mailbox, name } }, reply) => {
+  serveRoute(app, 'getItem', async ({ params: { mailbox, name } }, reply) => {
     const item = MAILBOX_NAME.test(mailbox) && ITEM_NAME.test(name) ? await store.item(mailbox, name) : null;
     if (!item || !store.files.exists(mailbox, item)) return reply.code(404).send();
     const path = store.fileOf(mailbox, item);
@@ -78,34 +71,35 @@ export function serveReplication(
     return reply.type('application/octet-stream').send(createReadStream(path));
   });
 
-  app.put<Item>(
-    '/items/:mailbox/:name',
-    { bodyLimit: DELIVERY_BYTES_MAX },
+  serveRoute(
+    app,
+    'putItem',
     async ({ params: { mailbox }, query, body }, reply) => {
       const { sizeBytes: _, ...item } = itemRowSchema.parse(JSON.parse(query.row ?? 'null'));
       if (!MAILBOX_NAME.test(mailbox)) return reply.code(400).send();
       await store.putItem(mailbox, item, body as Readable);
       return reply.code(204).send();
     },
+    { bodyLimit: DELIVERY_BYTES_MAX },
   );
 
-  app.get<{ Querystring: { after?: string } }>('/failed-sign-ins', async ({ query }) =>
+  serveRoute(app, 'failedSignIns', async ({ query }) =>
     failedSignIns.since(z.string().default('').parse(query.after)),
   );
-  app.put('/failed-sign-ins', async ({ body }, reply) => {
+  serveRoute(app, 'mergeFailedSignIns', async ({ body }, reply) => {
     failedSignIns.merge(failuresSchema.parse(body), Date.now());
     return reply.code(204).send();
   });
 
-  app.get<{ Params: { store: string } }>('/seen/:store', async ({ params }) => ({
+  serveRoute(app, 'getSeen', async ({ params }) => ({
     number: await store.seenOf(params.store),
   }));
-  app.put<{ Params: { store: string } }>('/seen/:store', async ({ params, body }, reply) => {
-    await store.see(params.store, z.strictObject({ number: z.number().int() }).parse(body).number);
+  serveRoute(app, 'putSeen', async ({ params, body }, reply) => {
+    await store.see(params.store, seenRequestSchema.parse(body).number);
     return reply.code(204).send();
   });
 
-  app.get('/lost', async () => ({
+  serveRoute(app, 'lostRows', async () => ({
     rows: sweep
       .lost()
       .slice(0, CHANGES_MAX)

@@ -1,19 +1,9 @@
-/**
- * Lets gateways poll for and collect partners' submissions.
- *
- *   GET    /news             long poll; responds on a change or after a timeout
- *   GET    /posts/<name>     fetches a submission and reserves it for this gateway
- *   PUT    /posts/<name>     the gateway has it on stable storage
- *   POST   /posts/<name>     the gateway gives it back for another to fetch; 409 if there is none
- *   DELETE /posts/<name>     it has entered the mail pipeline
- *   PUT    /requests/<id>    the response to a request that a poll has listed
- */
+/** Lets gateways poll for and collect partners' submissions. */
 
 import { createReadStream, statSync } from 'node:fs';
 import { setTimeout as wait } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply } from 'fastify';
-import { z } from 'zod';
-import { sealedBoxSchema } from '#node/partners/webmail/protocol/gateway-request.ts';
+import { pollQuerySchema, relayedResponseSchema } from '#node/partners/webmail/protocol/link-port.ts';
 import {
   POLL_TIMEOUT_MS,
   type PollResponse,
@@ -24,18 +14,11 @@ import type { Outbox } from '#node/partners/webmail/store/outbox.ts';
 import type { Sweep } from '#node/partners/webmail/store/sweep.ts';
 import type { HostStore } from './host-store.ts';
 import type { RequestRelay } from './request-relay.ts';
+import { serveRoute } from './serve-route.ts';
 
 const POLL_MS = 1000; // Batches changes to mailboxes.
 const STANDBY_MS = 1500; // Long enough for another gateway to finish one poll and begin the next.
 const SUBMISSIONS_MAX = 500;
-
-const pollQuerySchema = z.object({
-  gateway: z.string().min(1).max(100),
-  /** The cursor from the previous response. */
-  mark: z.string().max(100).default(''),
-  /** Present if the gateway responds to requests. Older gateways do not. `standby`: only if no other does. */
-  requests: z.string().optional(),
-});
 
 export interface SubmissionsDeps {
   readonly store: MailboxStore;
@@ -47,8 +30,6 @@ export interface SubmissionsDeps {
   readonly pageEndsAtMs: () => number | null;
   readonly hosts: Pick<HostStore, 'installedDigest'>;
 }
-
-type SubmissionRoute = { Params: { name: string }; Querystring: { gateway?: string } };
 
 export function serveSubmissions(
   app: FastifyInstance,
@@ -96,7 +77,7 @@ export function serveSubmissions(
     });
   }
 
-  app.get('/news', async ({ query }, reply) => {
+  serveRoute(app, 'poll', async ({ query }, reply) => {
     const { gateway, mark: cursor, requests: wanted } = pollQuerySchema.parse(query);
     outbox.heard(gateway);
     const isStandby = wanted === 'standby';
@@ -110,25 +91,25 @@ export function serveSubmissions(
     if (isStandby && hasRequests()) await wait(STANDBY_MS);
     return { ...pollResponse(), ...(hasRequests() && { requests: requests.take(isStandby) }) };
   });
-  app.put<{ Params: { id: string } }>('/requests/:id', async ({ params, body }, reply) => {
-    requests.respond(params.id, z.object({ box: sealedBoxSchema }).parse(body).box);
+  serveRoute(app, 'respond', async ({ params, body }, reply) => {
+    requests.respond(params.id, relayedResponseSchema.parse(body).box);
     return reply.code(204).send();
   });
 
-  app.get<SubmissionRoute>('/posts/:name', async ({ params, query }, reply) => {
+  serveRoute(app, 'fetchSubmission', async ({ params, query }, reply) => {
     const path = outbox.fetch(params.name, query.gateway ?? '');
     if (path === null) return reply.code(404).send();
     reply.header('content-length', statSync(path).size);
     return reply.type('application/octet-stream').send(createReadStream(path));
   });
-  app.put<SubmissionRoute>('/posts/:name', async ({ params }, reply) => {
+  serveRoute(app, 'confirmSubmission', async ({ params }, reply) => {
     outbox.kept(params.name);
     return reply.code(204).send();
   });
-  app.post<SubmissionRoute>('/posts/:name', async ({ params, query }, reply) =>
+  serveRoute(app, 'releaseSubmission', async ({ params, query }, reply) =>
     reply.code(outbox.giveBack(params.name, query.gateway ?? '') ? 204 : 409).send(),
   );
-  app.delete<SubmissionRoute>('/posts/:name', async ({ params }, reply) => {
+  serveRoute(app, 'deleteSubmission', async ({ params }, reply) => {
     outbox.taken(params.name);
     outboxChanges += 1; // A server with waiting submissions must not be removed, so the gateways need the new count.
     return reply.code(204).send();

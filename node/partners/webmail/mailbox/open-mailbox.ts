@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import type { ItemRow } from '#node/partners/webmail/store/mailbox-rows.ts';
-import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
+import type { Client } from '#node/platform/ipc/port.ts';
 import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import { type OpenedFile, openSealedFile, SealedFileError } from '#node/storage/spool/sealed-file.ts';
+import type { ItemCalls } from './item-calls.ts';
 import type { Keyring } from './keyring.ts';
 
 export interface ListedMessage {
@@ -43,7 +44,7 @@ const BATCH_SIZE = 50;
 /** After this, the prefetched list may be stale. */
 const PREFETCH_MS = 2_000;
 
-export function openMailbox(folder: string, keyring: Keyring, parent: ParentCalls): OpenMailbox {
+export function openMailbox(folder: string, keyring: Keyring, parent: Client<ItemCalls>): OpenMailbox {
   /** Keyed by name and version, since a header never changes. */
   const headers = new Map<string, MessageHeader>();
   const open: OpenRow = (row) => openMailboxFile(folder, keyring, row);
@@ -58,7 +59,7 @@ export function openMailbox(folder: string, keyring: Keyring, parent: ParentCall
   }
 
   const index = new HeaderIndex(headers, open);
-  const fetchItems = (): Promise<readonly ItemRow[]> => parent.call<readonly ItemRow[]>('items', {});
+  const fetchItems = (): Promise<readonly ItemRow[]> => parent.items({});
   /** Fetched while the browser follows the sign-in redirect, and used once. */
   let prefetched: Promise<readonly ItemRow[]> | null = fetchItems();
   prefetched.catch(() => {});

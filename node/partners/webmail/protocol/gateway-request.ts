@@ -6,7 +6,6 @@
  * A handler must not trust its parameters: a compromised webmail server can make or repeat any request.
  */
 import { z } from 'zod';
-import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import {
   boxPrivateKey,
   newBoxKey,
@@ -51,7 +50,7 @@ export const sealJson = (publicKey: string, value: unknown): string =>
 
 /** Returns null if no gateway responded, or it failed. The request may nevertheless have taken effect. */
 export async function callGateway<Params, Result>(
-  parent: ParentCalls,
+  parent: RelayCall,
   { spoolKey }: { readonly spoolKey: string },
   request: GatewayRequest<Params, Result>,
   params: Params,
@@ -63,7 +62,7 @@ export async function callGateway<Params, Result>(
     responseKey: publicKey.toString('base64url'),
   });
   async function ask(forStandby: boolean): Promise<Partial<typeof UNKNOWN_ACCOUNT> | null> {
-    const response = await parent.call<string | null>('relay', { box, forStandby });
+    const response = await parent.relay({ box, forStandby });
     if (response === null) return null;
     const text = openWithPrivateKey(boxPrivateKey(privateKey), Buffer.from(response, 'base64url'));
     return JSON.parse(text.toString('utf8'));

@@ -8,7 +8,6 @@ import { copied } from '#node/partners/webmail/mailbox/zip-stream.ts';
 import { notFoundPage } from '#node/partners/webmail/pages/message-pages.ts';
 import { removedPage } from '#node/partners/webmail/pages/recall-page.ts';
 import { notInMailboxPage } from '#node/partners/webmail/pages/sign-in-pages.ts';
-import type { Removal } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { Session } from './session.ts';
 
 export interface MessageRoute {
@@ -36,7 +35,7 @@ export async function withMessage(
     // Mark it as read before showing anything, so that it can no longer be recalled.
     const isFirstRead = readAtMs === undefined && name.startsWith('m.') && isOpenedByReader(request);
     if (isFirstRead) for (const _ of message.octets.chunks()); // Throws for a damaged message, which must not count as read.
-    if (isFirstRead && !(await session.parent.call<boolean>('mark', { name, what: 'read' })))
+    if (isFirstRead && !(await session.parent.mark({ name, what: 'read' })))
       return sendRemoved(session, request, reply);
     return await respond(message, (bytes) => {
       isStreamed = true;
@@ -53,7 +52,7 @@ async function sendRemoved(
   request: FastifyRequest<MessageRoute>,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
-  const removal = await session.parent.call<Removal | null>('removal', { name: request.params.name });
+  const removal = await session.parent.removal({ name: request.params.name });
   if (removal === null) return sendNotFound(session, request, reply);
   return sendPage(reply, 404, removedPage(session.frame(request, null), removal));
 }

@@ -19,7 +19,6 @@ import {
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import { composeView } from './compose-view.ts';
 import { formOf, type Session } from './session.ts';
-import type { ListedSignIn } from './session-calls.ts';
 import { browserNames, openSignIn } from './sign-in-details.ts';
 
 const SESSION_ID = /^[0-9a-f]{16}$/;
@@ -28,7 +27,7 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
   const { start, parent, formToken } = session;
 
   app.get('/account', async (request, reply) => {
-    const rows = await parent.call<readonly ListedSignIn[]>('signIns', {});
+    const rows = await parent.signIns({});
     const signIns = rows.flatMap(({ id, atMs, about, isOpen }) => {
       const facts = openSignIn(about, session.keyring.keyOf('password'));
       if (!facts) return [];
@@ -42,7 +41,7 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
   app.post('/account/end', async (request, reply) => {
     const id = formOf(request, session)?.get('id') ?? '';
     if (!SESSION_ID.test(id)) return reply.code(403).send();
-    await parent.call('endSession', { id });
+    await parent.endSession({ id });
     return reply.redirect('../account', 303);
   });
 
@@ -55,7 +54,7 @@ export function serveAccount(app: FastifyInstance, session: Session): void {
     const pageContext = session.frame(request, 'account/delete');
     if (!form || !(await session.isPassword(form.get('password') ?? '')))
       return sendPage(reply, 403, deletePage(pageContext, formToken, true));
-    await parent.call('closeAccount', {});
+    await parent.closeAccount({});
     session.endAfter(reply);
     return sendPage(reply, 200, deletedPage(pageContext));
   });
@@ -101,8 +100,7 @@ export function servePassword(app: FastifyInstance, session: Session): void {
     const password = fields.get('password') ?? '';
     const problem = await problemOf(password, fields.get('again') ?? '');
     if (problem) return show(request, reply, problem);
-    const isAwaitingMail =
-      session.mustChange && session.isInvited && (await parent.call<unknown[]>('items', {})).length === 0;
+    const isAwaitingMail = session.mustChange && session.isInvited && (await parent.items({})).length === 0;
     await session.setPassword(password);
     return reply.redirect(isAwaitingMail ? './fetching' : `.${session.nextPath}`, 303);
   });
@@ -139,7 +137,7 @@ export function serveOwnKey(root: FastifyInstance, session: Session): void {
       const recipients = (await pages.people()).map((person) => person.address).slice(0, 1);
       const header = { v: 1, recipients, peerAddress: start.peer } as const;
       await (await composerOf(session).files()).key(upload, header, bytes);
-      const isCollected = await parent.call<boolean>('sendKey', { upload });
+      const isCollected = await parent.sendKey({ upload });
       return sendPage(reply, 200, ownKeySentPage(pageContext, formToken, isCollected));
     });
   });

@@ -42,7 +42,7 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
   async function isReady(sizeBytes: number): Promise<boolean> {
     try {
       await composerOf(session).files();
-      return await parent.call<boolean>('hasRoom', { sizeBytes });
+      return await parent.hasRoom({ sizeBytes });
     } catch {
       return false;
     }
@@ -144,15 +144,14 @@ export function serveCompose(root: FastifyInstance, session: Session): void {
     const { message: _, ...envelope } = sent;
     const id = derivedId(submission, JSON.stringify([address.toLowerCase(), submission, content, envelope]));
     try {
-      const result = await parent.call<boolean | LimitReached>('send', { id, upload, signIn });
+      const result = await parent.send({ id, upload, signIn });
       if (typeof result === 'object') return await showAgain(result, 429, submission);
       if (result) taken.add(id);
     } catch {
       return showAgain('unavailableText', 503, submission);
     }
     // The message has been submitted, so a failed cleanup is not an error.
-    if (kind === 'answer' || kind === 'all')
-      await parent.call('mark', { name, what: 'answered' }).catch(() => {});
+    if (kind === 'answer' || kind === 'all') await parent.mark({ name, what: 'answered' }).catch(() => {});
     await drafts.remove(draft.name).catch(() => {});
     return reply.redirect(`./written/${id}/sent`, 303);
   }
@@ -246,7 +245,7 @@ function serveDrafts(app: FastifyInstance, session: Session, pages: ComposeView)
       return response;
     } catch {
       // The disk is full or the server is stopping, so show the form again with the text.
-      const isFull = await session.parent.call<boolean>('isFull', {}).catch(() => false);
+      const isFull = await session.parent.isFull({}).catch(() => false);
       const error = pages.problem(request, isFull ? { limit: 'stored', waitMs: 0 } : 'unavailableText');
       return pages.show(request, reply, 503, { form, draft, about: null, error });
     }

@@ -13,7 +13,6 @@ import { domainAt } from '#node/partners/webmail/protocol/site-branding.ts';
 import { type MessageRoute, sendNotFound } from './message-request.ts';
 import { serveFiles, serveMessage, servePdf } from './serve-message.ts';
 import { formOf, type Session, timeZoneOf, waitingNames } from './session.ts';
-import type { LockedMessage } from './session-calls.ts';
 
 async function saveIndex(session: Session): Promise<void> {
   const created = await session.mailbox().newIndex();
@@ -22,19 +21,19 @@ async function saveIndex(session: Session): Promise<void> {
   const header = sentHeader(EMPTY_FORM, '', created.content.length, 0); // A placeholder, which nobody reads.
   const { signIn, publicKey } = session.keyring.sealing();
   await (await composerOf(session).files()).draft(upload, header, created.content, publicKey);
-  await session.parent.call('keepDraft', { name: `c.${upload}`, base: 0, upload, signIn });
+  await session.parent.keepDraft({ name: `c.${upload}`, base: 0, upload, signIn });
   await removeAll(session, created.replaced);
 }
 
 /** Called after deleting messages, so that no trace of them remains. */
 async function dropIndex(session: Session): Promise<void> {
-  const items = await session.parent.call<readonly { readonly name: string }[]>('items', {});
+  const items = await session.parent.items({});
   const indexes = items.map(({ name }) => name).filter((name) => name.startsWith('c.'));
   await removeAll(session, indexes);
 }
 
 async function removeAll({ parent }: Session, names: readonly string[]): Promise<void> {
-  for (const name of names) await parent.call('mark', { name, what: 'gone' });
+  for (const name of names) await parent.mark({ name, what: 'gone' });
 }
 
 const PAGE_SIZE = 50;
@@ -68,7 +67,7 @@ export function serveFolders(app: FastifyInstance, session: Session): void {
       messages,
       search: found && { words: searchText, found: count },
       waiting: box === 'sent' ? await waitingNames(session.parent) : [],
-      locked: box === 'inbox' ? await session.parent.call<LockedMessage[]>('locked', {}) : [],
+      locked: box === 'inbox' ? await session.parent.locked({}) : [],
       formToken: session.formToken,
       nowMs: Date.now(),
       timeZone: timeZoneOf(session),
@@ -118,7 +117,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
     const messages = await findMessages(fields.getAll('letter'));
     const isSent = messages[0]?.row.name.startsWith('s.') ?? false;
     if (messages.length > 0 && fields.get('sure') !== '1') return confirmPage(request, reply, messages);
-    for (const { row } of messages) await parent.call('mark', { name: row.name, what: 'gone' });
+    for (const { row } of messages) await parent.mark({ name: row.name, what: 'gone' });
     if (messages.length > 0) await dropIndex(session);
     return reply.redirect(isSent ? './sent' : './inbox', 303);
   });
@@ -127,7 +126,7 @@ function serveRemoval(app: FastifyInstance, session: Session): void {
     if (!formOf(request, session)) return reply.code(403).send();
     const [message] = await findMessages([request.params.name]);
     if (!message) return sendNotFound(session, request, reply);
-    await parent.call('setNew', { name: message.row.name, is: true });
+    await parent.setNew({ name: message.row.name, is: true });
     return reply.redirect('../../inbox', 303);
   });
 }

@@ -4,7 +4,6 @@ import { rootOf, sendPage } from '#node/partners/page-kit/http.ts';
 import { signInPage } from '#node/partners/webmail/pages/sign-in-pages.ts';
 import { openWithPrivateKey } from '#node/storage/spool/sealed-box.ts';
 import type { Session } from './session.ts';
-import type { LockedMessage } from './session-calls.ts';
 
 function askForPassword(
   session: Session,
@@ -22,7 +21,7 @@ export function serveLockedMessages(app: FastifyInstance, session: Session): voi
   app.addHook('preHandler', async (request, reply) => {
     if (request.routeOptions.url !== '/letters/:name') return;
     const { name } = request.params as { readonly name: string };
-    const [locked] = await session.parent.call<readonly LockedMessage[]>('locked', { name });
+    const [locked] = await session.parent.locked({ name });
     if (!locked) return;
     if (locked.token === undefined)
       return askForPassword(session, request, reply, `letters/${name}`, 'messageNeedsPassword');

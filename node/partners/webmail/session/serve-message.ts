@@ -59,7 +59,7 @@ export function serveMessage(app: FastifyInstance, session: Session): void {
       const text =
         parsed && (await messageParts(parsed, { language: pageContext.language, showsRemoteImages }));
       const isReread = isOpenedByReader(request) && name.startsWith('m.') && row.readAtMs !== undefined;
-      if (isReread && isNew(row)) await parent.call('setNew', { name, is: false });
+      if (isReread && isNew(row)) await parent.setNew({ name, is: false });
       const page = messagePage(pageContext, {
         ...{ name, header, text, showsRemoteImages, newer, older, formToken, ofPdf: session.start.ofPdf },
         files: parsed && text ? messageFiles(parsed, text, pageContext.language) : [],

@@ -50,7 +50,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
   async function mailCode(): Promise<NonNullable<typeof mailed>> {
     if (mailed) return mailed;
     const code = String(randomInt(10 ** MAIL_CODE_DIGITS)).padStart(MAIL_CODE_DIGITS, '0');
-    const isConnected = await parent.call<boolean>('mailCode', { code, language: hooks.language() });
+    const isConnected = await parent.mailCode({ code, language: hooks.language() });
     mailed = { code, atMs: Date.now(), isAway: !isConnected };
     return mailed;
   }
@@ -114,7 +114,7 @@ export function serveTwoFactorPrompt(app: FastifyInstance, session: Session, hoo
       await hooks.enter();
       return reply.redirect(`./${hooks.next()}`, 303);
     }
-    await parent.call('wrongCode', {});
+    await parent.wrongCode({});
     if (attempts < ATTEMPTS_MAX) return show(request, reply, true);
     session.endAfter(reply);
     return reply.redirect('./too-many-codes', 303);

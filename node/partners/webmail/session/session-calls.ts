@@ -4,11 +4,14 @@ import type { Language } from '#domain/kernel/language.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import type { ComposeCalls } from '#node/partners/webmail/compose/compose-calls.ts';
+import type { ItemCalls } from '#node/partners/webmail/mailbox/item-calls.ts';
 import type { RelayCall } from '#node/partners/webmail/protocol/gateway-request.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { CodeMessage } from '#node/partners/webmail/protocol/sign-in-requests.ts';
-import type { ItemRow, Removal } from '#node/partners/webmail/store/mailbox-rows.ts';
+import type { Removal } from '#node/partners/webmail/store/mailbox-rows.ts';
 import type { SignIn } from '#node/partners/webmail/store/owner-row.ts';
+import type { SyncPort } from '#node/platform/files/delegated-sync.ts';
+import type { Client, Methods } from '#node/platform/ipc/port.ts';
 
 /** The maximum lifetime of a session. */
 export const SESSION_MS_MAX = 12 * 3_600_000;
@@ -54,16 +57,11 @@ export interface LockedMessage {
   readonly token?: string | undefined;
 }
 
-export interface SessionCalls extends ComposeCalls, RelayCall {
-  start(params: Record<never, never>): Promise<SessionStart>;
+export interface SessionCalls extends ItemCalls, ComposeCalls, RelayCall {
   /** Newest first; only the one with this name, if it is given. */
   locked(params: { readonly name?: string }): Promise<readonly LockedMessage[]>;
   /** The session has proved a further method. `methods` are all of them. */
   proved(params: { readonly methods: readonly SignInMethod[] }): void;
-  /** Those that the session's methods open, unordered. */
-  items(params: Record<never, never>): Promise<readonly ItemRow[]>;
-  /** Flags a message as read, answered or deleted. False if there is no such message; its sender may just have recalled it. */
-  mark(params: { readonly name: string; readonly what: 'read' | 'answered' | 'gone' }): Promise<boolean>;
   /** Why a message is not among the items; null if its reader deleted it, or it is unknown. */
   removal(params: { readonly name: string }): Promise<Removal | null>;
   /** Marks a message as unread or read for the reader only. */
@@ -85,3 +83,38 @@ export interface SessionCalls extends ComposeCalls, RelayCall {
   /** Deletes everything on all servers and notifies the gateways. */
   closeAccount(params: Record<never, never>): Promise<void>;
 }
+
+/** The only calls that are served before someone signs in. */
+export interface SessionStartCalls extends SyncPort {
+  /** Resolves when someone signs in. */
+  start(params: Record<never, never>): Promise<SessionStart>;
+}
+
+export type SessionPort = SessionStartCalls & SessionCalls;
+export type SessionParent = Client<SessionPort>;
+
+export const SESSION_METHODS: Methods<SessionPort> = {
+  start: true,
+  sync: true,
+  relay: true,
+  items: true,
+  mark: true,
+  hasRoom: true,
+  send: true,
+  isFull: true,
+  sendKey: true,
+  waiting: true,
+  keepDraft: true,
+  locked: true,
+  proved: true,
+  removal: true,
+  setNew: true,
+  choose: true,
+  opened: true,
+  wrongCode: true,
+  mailCode: true,
+  keepSecond: true,
+  signIns: true,
+  endSession: true,
+  closeAccount: true,
+};

@@ -3,15 +3,14 @@
  * until sign-out, idle timeout or server shutdown. All plaintext disappears with the process.
  */
 import { delegateSyncs } from '#node/platform/files/delegated-sync.ts';
+import { parentClient } from '#node/platform/ipc/parent-calls.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
-import { parentCalls } from '#node/platform/runtime/parent-calls.ts';
-import type { SessionStart } from './session-calls.ts';
+import { SESSION_METHODS, type SessionPort } from './session-calls.ts';
 import { serveSession } from './session-server.ts';
 
 process.on('disconnect', () => process.exit(0));
-const parent = parentCalls();
-delegateSyncs((request) => parent.call('sync', request));
-/** Blocks until someone signs in. */
-const start = await parent.call<SessionStart>('start', {});
+const parent = parentClient<SessionPort>(SESSION_METHODS);
+delegateSyncs(parent.sync);
+const start = await parent.start({});
 await serveSession(start, parent, processLog('webmail-session'));
 process.send?.('ready');

@@ -32,7 +32,6 @@ import {
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import { brandingFor, ownDomainIn } from '#node/partners/webmail/protocol/site-branding.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
-import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { serveAccount, serveOwnKey, servePassword } from './serve-account.ts';
 import { serveCompose } from './serve-compose.ts';
@@ -40,6 +39,7 @@ import { serveFirstMessage } from './serve-first-message.ts';
 import { serveFolders } from './serve-folders.ts';
 import { serveLockedMessages, withPasswordOnly } from './serve-locked.ts';
 import { replyableMessage, servePdfReplies } from './serve-pdf-replies.ts';
+import { MALFORMED, serveSignInCall } from './serve-sign-in-call.ts';
 import { serveSecondFactor, serveTwoFactorPrompt } from './serve-two-factor.ts';
 import {
   formOf,
@@ -49,7 +49,7 @@ import {
   type SignInForm,
   type SignInRefusal,
 } from './session.ts';
-import { SESSION_MS_MAX, type SessionStart } from './session-calls.ts';
+import { SESSION_MS_MAX, type SessionParent, type SessionStart } from './session-calls.ts';
 import { sealSignIn } from './sign-in-details.ts';
 import { unlockWithAddressCode, unlockWithCode, unlockWithPassword } from './unlock.ts';
 
@@ -61,7 +61,7 @@ const GUESSES_MAX = 6;
 const EXIT_DELAY_MS = 500;
 const FORM_BYTES_MAX = 1024 * 1024;
 
-export async function serveSession(config: SessionStart, parent: ParentCalls, log: Log): Promise<void> {
+export async function serveSession(config: SessionStart, parent: SessionParent, log: Log): Promise<void> {
   const app: FastifyInstance = fastify({ bodyLimit: FORM_BYTES_MAX });
   const start = { ...config, address: '', peer: '', pdfProof: '' };
   let signIn: Omit<SignInForm, 'password' | 'code' | 'addressCode'> | null = null;
@@ -98,14 +98,14 @@ export async function serveSession(config: SessionStart, parent: ParentCalls, lo
     },
     async setPassword(password) {
       const next = await lockWithPassword(password, required(privateKey), false);
-      await parent.call('choose', { lock: next });
+      await parent.choose({ lock: next });
       lock = next;
       guesses = 0;
       session.mustChange = false;
     },
     secondFactor: () => secondFactor,
     async setSecondFactor(factor) {
-      await parent.call('keepSecond', { sealed: sealSecondFactor(factor, start.publicKey) });
+      await parent.keepSecond({ sealed: sealSecondFactor(factor, start.publicKey) });
       secondFactor = factor;
     },
     frame(request, returnPath, domain) {
@@ -129,7 +129,7 @@ export async function serveSession(config: SessionStart, parent: ParentCalls, lo
   async function enter(): Promise<void> {
     const { browser, peer } = required(signIn);
     const about = sealSignIn({ browser, peer }, start.publicKey);
-    await parent.call('opened', { about, methods: keyring.methods });
+    await parent.opened({ about, methods: keyring.methods });
     mailbox = openMailbox(start.folder, keyring, parent);
     if (start.ofPdf) await identifyPdfUser().catch(() => {}); // A damaged message must not prevent the sign-in.
   }
@@ -206,26 +206,24 @@ export async function serveSession(config: SessionStart, parent: ParentCalls, lo
     return MAILBOX_NAME.test(address) === start.ofPdf ? result : 'wrong';
   }
 
-  /** Allowed once; a refusal ends the process. */
-  app.post('/open', async (request, reply) => {
-    const form = request.body as SignInForm;
+  serveSignInCall(app, 'open', async (form, reply) => {
     const { address, next, language, browser, peer } = form;
     signIn = { address, next, language, browser, peer };
     Object.assign(start, { address, peer });
     const result = await open(form);
     if (result === 'complete') await enter();
     else if (result !== 'secondFactor') session.endAfter(reply);
-    return { result };
+    return result;
   });
-  app.post('/add-method', async (request, reply) => {
-    const code = VERIFY_CODE.params.safeParse(request.body);
-    if (!code.success) return reply.code(403).send();
+  serveSignInCall(app, 'add-method', async (typed) => {
+    const code = VERIFY_CODE.params.safeParse(typed);
+    if (!code.success) return MALFORMED;
     const result = await addCode(code.data);
-    await parent.call('proved', { methods: keyring.methods });
+    await parent.proved({ methods: keyring.methods });
     if (result === 'complete') mailbox = openMailbox(start.folder, keyring, parent); // It has more messages now.
-    return { result };
+    return result;
   });
-  app.post('/address', async () => ({ result: start.ofPdf ? null : start.address }));
+  serveSignInCall(app, 'address', async () => (start.ofPdf ? null : start.address));
   serveTwoFactorPrompt(app, session, {
     enter,
     next: () => required(signIn).next,

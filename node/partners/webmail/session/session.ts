@@ -7,8 +7,7 @@ import type { Keyring } from '#node/partners/webmail/mailbox/keyring.ts';
 import type { OpenMailbox } from '#node/partners/webmail/mailbox/open-mailbox.ts';
 import type { SecondFactor } from '#node/partners/webmail/mailbox/second-factor.ts';
 import type { TypedCode } from '#node/partners/webmail/protocol/sign-in-requests.ts';
-import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
-import type { SessionStart } from './session-calls.ts';
+import type { SessionParent, SessionStart } from './session-calls.ts';
 
 /** The sign-in data that the front end passes on. */
 export interface SignInForm {
@@ -32,6 +31,16 @@ export interface SignInForm {
 /** `expired` is about a code. `unavailable`: no gateway responded. `hasTwoFactor`: a code cannot replace the password. */
 export type SignInRefusal = 'wrong' | 'expired' | 'unavailable' | 'hasTwoFactor';
 
+/** The calls that the front end makes to a session's process, as `POST /<name>` with JSON. */
+export interface SignInPort {
+  /** Allowed once; a refusal ends the process. */
+  open(form: SignInForm): 'complete' | 'secondFactor' | SignInRefusal;
+  /** Adds a method to an open session. */
+  'add-method'(code: TypedCode): 'complete' | SignInRefusal;
+  /** Returns null for a PDF's mailbox. */
+  address(params: Record<never, never>): string | null;
+}
+
 export interface Session {
   /** `address` is as the partner typed it, and `peer` is the browser's IP address. Both are empty before signing in. */
   readonly start: SessionStart & {
@@ -40,7 +49,7 @@ export interface Session {
     /** In a PDF's mailbox, what tells the gateways who is replying; otherwise empty. */
     readonly pdfProof: string;
   };
-  readonly parent: ParentCalls;
+  readonly parent: SessionParent;
   readonly mailbox: () => OpenMailbox;
   /** The CSRF token of every form. */
   readonly formToken: string;
@@ -78,8 +87,8 @@ export function formOf(
 }
 
 /** The item names of sent messages that no gateway has collected yet. */
-export async function waitingNames(parent: ParentCalls): Promise<readonly string[]> {
-  return (await parent.call<readonly string[]>('waiting', {})).map((id) => `s.${id}`);
+export async function waitingNames(parent: SessionParent): Promise<readonly string[]> {
+  return (await parent.waiting({})).map((id) => `s.${id}`);
 }
 
 /** The organisation's time zone, for dates that no script can convert to the reader's. */

@@ -11,16 +11,15 @@ import {
   VERIFY_SHORT_PASSWORD,
   type Verdict,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
-import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
 import type { SignInRefusal } from './session.ts';
-import type { SessionStart } from './session-calls.ts';
+import type { SessionParent, SessionStart } from './session-calls.ts';
 
 /** Used for a nonexistent account, so that it takes as long as a wrong password. */
 const DUMMY_LOCK = lockWithPassword(randomBytes(16).toString('hex'), randomBytes(48), false);
 
 /** `lock` lets the session recognise the password again. For a short password, it exists only in memory. */
 export async function unlockWithPassword(
-  parent: ParentCalls,
+  parent: SessionParent,
   { lock, shared, mailbox, mustChange }: SessionStart,
   password: string,
 ): Promise<{ readonly key: Buffer; readonly lock: PasswordLock } | SignInRefusal> {
@@ -35,7 +34,7 @@ export async function unlockWithPassword(
 }
 
 export async function unlockWithCode(
-  parent: ParentCalls,
+  parent: SessionParent,
   { shared, mailbox }: SessionStart,
   typed: TypedCode,
 ): Promise<Buffer | SignInRefusal> {
@@ -45,7 +44,7 @@ export async function unlockWithCode(
 
 /** A gateway is asked for every address, so that the response does not reveal which ones have a message. */
 export async function unlockWithAddressCode(
-  parent: ParentCalls,
+  parent: SessionParent,
   { shared, second, codeMessage }: SessionStart,
   address: string,
   code: string,

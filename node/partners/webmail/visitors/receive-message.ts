@@ -54,7 +54,7 @@ export function messageReceiver(
   };
 
   async function openFolder(): Promise<Folder> {
-    const path = await parent.call<string>('visitorFolder', {});
+    const path = await parent.visitorFolder({});
     const spool = await openSealedFolder(path, 'post', () => Buffer.from(gatewayKey, 'base64url'), reset);
     process.once('exit', () => rmSync(path, { recursive: true, force: true }));
     return { path, spool };
@@ -65,7 +65,7 @@ export function messageReceiver(
       opening ??= openFolder();
       const folder = await opening;
       const sizeBytes = Number(request.headers['content-length'] ?? 0);
-      return (await parent.call<boolean>('hasRoomForVisitor', { sizeBytes })) ? folder : null;
+      return (await parent.hasRoomForVisitor({ sizeBytes })) ? folder : null;
     } catch {
       reset();
       return null;
@@ -116,7 +116,7 @@ export function messageReceiver(
     });
     if (uploaded.kind === 'refused') return { ...uploaded, admission };
     try {
-      await parent.call('sendForVisitor', { folder: folder.path, upload, id });
+      await parent.sendForVisitor({ folder: folder.path, upload, id });
       return { ...uploaded, admission };
     } catch {
       return { ...uploaded, kind: 'refused', problem: 'unavailableText', admission };

@@ -4,10 +4,15 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { rateWaitMs } from '#domain/partners/contact/sending-limits.ts';
 import { usageLog } from '#node/partners/limits/usage-log.ts';
 import type { PageContext } from '#node/partners/page-kit/frame.ts';
-import { callGateway, type GatewayRequest } from '#node/partners/webmail/protocol/gateway-request.ts';
+import {
+  callGateway,
+  type GatewayRequest,
+  type RelayCall,
+} from '#node/partners/webmail/protocol/gateway-request.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import { networkOf } from '#node/platform/auth/lockout.ts';
-import type { ParentCalls } from '#node/platform/runtime/parent-calls.ts';
+import type { Client } from '#node/platform/ipc/port.ts';
+import type { VisitorCalls } from './visitor-inbox.ts';
 
 /** Keeps one network from filling the relay to the gateways, which sign-ins need too. */
 const CALLS_PER_MINUTE_MAX = 60;
@@ -17,8 +22,12 @@ export type VisitorSettings = Pick<
   'contact' | 'spoolKey' | 'nameKey' | 'filesMax' | 'attachmentsBytesMax'
 >;
 
+interface SettingsCall {
+  shared(params: Record<never, never>): VisitorSettings | null;
+}
+
 export interface FrontEndParts {
-  readonly parent: ParentCalls;
+  readonly parent: Client<VisitorCalls & RelayCall & SettingsCall>;
   readonly isTls: boolean;
   /** `domain` selects the branding. */
   pageContextOf(request: FastifyRequest, returnPath: string | null, domain?: string): Promise<PageContext>;
@@ -38,7 +47,7 @@ export interface VisitorSite extends FrontEndParts {
 export function visitorSite(parts: FrontEndParts): VisitorSite {
   const { parent } = parts;
   const calls = usageLog();
-  const settings = (): Promise<VisitorSettings | null> => parent.call('shared', {});
+  const settings = (): Promise<VisitorSettings | null> => parent.shared({});
   return {
     ...parts,
     settings,

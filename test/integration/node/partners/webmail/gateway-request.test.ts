@@ -27,7 +27,7 @@ it('relays requests and responses in encrypted form, and reports a failed or unk
   gateway.follow(await server.wayAs('dmz'));
   const relayed: string[] = [];
   const parent = {
-    async call(_method, params) {
+    async relay(params) {
       const response = await server.requests.relay(params);
       relayed.push(params.box, response ?? assert.fail('no gateway responded'));
       return response;
@@ -49,7 +49,7 @@ async function serverForGateways(t: TestContext) {
   const { privateKey, publicKey } = newBoxKey();
   const keys = { openSealedKey: async ({ box }) => openWithPrivateKey(boxPrivateKey(privateKey), box) };
   const route = await server.wayAs('dmz');
-  const parent = { call: (_method, params) => server.requests.relay(params) };
+  const parent = server.requests;
   const call = async (unknownTo = '') =>
     (await callGateway(parent, { spoolKey: publicKey.toString('base64url') }, WHO, unknownTo))?.name;
   async function connect(name: string, isStandby: boolean) {

@@ -11,6 +11,7 @@ import { mailboxName } from '#domain/partners/webmail/mailbox-name.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import { lockWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { submissionReceiver } from '#node/partners/webmail/compose/submissions.ts';
+import { FRONT_END_METHODS, type FrontEndPort } from '#node/partners/webmail/front-end/front-end-calls.ts';
 import { startFrontEnd } from '#node/partners/webmail/front-end/server.ts';
 import type { Note } from '#node/partners/webmail/protocol/notes.ts';
 import type { SharedSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
@@ -21,6 +22,7 @@ import { MailboxStore } from '#node/partners/webmail/store/mailbox-store.ts';
 import { openOutbox } from '#node/partners/webmail/store/outbox.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
+import { portClient } from '#node/platform/ipc/port.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import { newBoxKey } from '#node/storage/spool/sealed-box.ts';
 import { Sealer } from '#node/storage/spool/sealed-file.ts';
@@ -135,7 +137,7 @@ export async function mailboxStage(changes: Partial<SharedSettings> = {}): Promi
   const start = { address: '127.0.0.1', port, certificate: null, behindTls: false, trustedProxies: [] };
   await startFrontEnd(
     start,
-    { call: async (method, params) => (await calls[method]?.(params as never)) as never },
+    portClient<FrontEndPort>(FRONT_END_METHODS, async (method, params) => calls[method]?.(params)),
     log,
   );
   const url = `http://127.0.0.1:${port}`;

@@ -3,6 +3,7 @@
  * administrator, and as an unknown client on the gateway port. The routes come from the running servers, so new ones
  * are covered automatically.
  */
+
 import assert from 'node:assert/strict';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { readFileSync } from 'node:fs';
@@ -10,8 +11,10 @@ import { Agent, request as ask } from 'node:https';
 import { join } from 'node:path';
 import { after, before, describe, it, mock } from 'node:test';
 import type { FastifyInstance } from 'fastify';
+import { SESSION_METHODS, type SessionPort } from '#node/partners/webmail/session/session-calls.ts';
 import { serveSession } from '#node/partners/webmail/session/session-server.ts';
 import { makeTlsIdentity } from '#node/pki/tls/make-identity.ts';
+import { portClient } from '#node/platform/ipc/port.ts';
 import { processLog } from '#node/platform/runtime/log.ts';
 import type { Visitor } from '../../../../support/gateway/webmail-stage.ts';
 import { testServer } from '../../../../support/node/partners/webmail/link-stage.ts';
@@ -70,7 +73,11 @@ describe('a webmail server', () => {
     const socket = join(folder.folder, 's');
     const start = { socket, key: 'k', ofPdf: false, shared: { url: 'https://mail.example.org/' } };
     const own = await routesOf(() =>
-      serveSession(start as never, { call: () => assert.fail('asked') }, processLog('test')),
+      serveSession(
+        start as never,
+        portClient<SessionPort>(SESSION_METHODS, () => assert.fail('asked')),
+        processLog('test'),
+      ),
     );
     mock.timers.reset();
     session = own.apps[0] ?? assert.fail();

@@ -2,11 +2,11 @@
  * Calls from a child process to its parent, over their private IPC channel. A child can call only what its parent
  * serves for it.
  */
+
 import type { ChildProcess } from 'node:child_process';
+import { type Client, findHandler, type Handlers, type Methods, portClient } from './port.ts';
 
 class ParentError extends Error {}
-
-type Calls = Readonly<Record<string, (params: never) => unknown>>;
 
 interface CallRequest {
   readonly id: number;
@@ -20,17 +20,20 @@ interface CallResponse {
   readonly error?: string;
 }
 
-/** `onFault` receives the error of a failed call. The child learns only that it failed. */
-export function serveChild(
+/**
+ * `calls` is read for each call, so it may gain methods later. `onFault` receives the error of a failed call. The child
+ * learns only that it failed.
+ */
+export function serveChild<Port = never>(
   child: ChildProcess,
-  calls: Calls,
+  calls: Handlers<NoInfer<Port>>,
   onFault: (error: Error, method: string) => void,
 ): void {
   const respond = async ({ id, method, params }: CallRequest): Promise<CallResponse> => {
     try {
-      const call = Object.hasOwn(calls, method) ? calls[method] : undefined;
+      const call = findHandler(calls, method);
       if (!call) throw new Error('no such call');
-      return { id, ok: (await call(params as never)) ?? null };
+      return { id, ok: (await call(params)) ?? null };
     } catch (error) {
       onFault(error as Error, method);
       return { id, error: 'failed' };
@@ -45,13 +48,8 @@ export function serveChild(
   });
 }
 
-export interface ParentCalls {
-  /** Rejects with ParentError if the call failed in the parent. */
-  call<T>(method: string, params: unknown): Promise<T>;
-}
-
-/** Call this in the child. */
-export function parentCalls(): ParentCalls {
+/** Call this in the child. A method rejects with ParentError if it failed in the parent. */
+export function parentClient<Port = never>(methods: Methods<NoInfer<Port>>): Client<Port> {
   const waiting = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
   let last = 0;
   process.on('message', (message) => {
@@ -61,13 +59,14 @@ export function parentCalls(): ParentCalls {
     if (error === undefined) request?.resolve(ok);
     else request?.reject(new ParentError(error));
   });
-  return {
-    call: <T>(method: string, params: unknown) =>
-      new Promise<T>((resolve, reject) => {
+  return portClient<Port>(
+    methods,
+    (method, params) =>
+      new Promise((resolve, reject) => {
         last += 1;
-        waiting.set(last, { resolve: resolve as (value: unknown) => void, reject });
+        waiting.set(last, { resolve, reject });
         // Ignore errors: the child exits on `disconnect` if the parent is gone.
         process.send?.({ id: last, method, params } satisfies CallRequest, () => {});
       }),
-  };
+  );
 }
