@@ -11,6 +11,7 @@ import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 const GENERATORS: Readonly<Record<string, () => Promise<string>>> = {
   'node/admin/server/answer-schemas.json': async () =>
     (await import('./answer-schemas.ts')).generateResponseSchemas(),
+  'admin-ui/src/api/input-bounds.ts': async () => (await import('./input-bounds.ts')).generateInputBounds(),
   'docs/reference/role-matrix.md': async () => (await import('./role-matrix.ts')).generateRoleMatrix(),
   'docs/reference/cli.md': async () => (await import('./cli-reference.ts')).generateCliReference(),
 };

@@ -57,7 +57,6 @@ const theme = createTheme({
     Modal: { defaultProps: { centered: true, radius: 'lg' } },
     // A typed thousands separator would be read as a decimal point: 1.000 and 1,000 would both be 1.
     NumberInput: { defaultProps: { allowDecimal: false } },
-    Select: { defaultProps: { allowDeselect: false } },
   },
 });
 

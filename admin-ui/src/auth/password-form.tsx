@@ -3,10 +3,11 @@ import { Button, PasswordInput, Stack } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 
-const PASSWORD_CHARS_MIN = 12; // The server's limit, checked here for earlier feedback.
+const PASSWORD_CHARS_MIN = INPUTS.session.changePassword.next.minLength;
 
 export function PasswordForm({ onChanged }: { onChanged(): void }) {
   const { t } = useTranslation();

@@ -3,6 +3,7 @@
 import { Button, FileButton, Group, SimpleGrid, Textarea, TextInput } from '@mantine/core';
 import { type ChangeEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import type { MailLanguage, PdfTemplate } from '#ui/api/types.ts';
 import { type FieldProps, TextField } from './fields.tsx';
 import { fileAsBase64 } from './files.ts';
@@ -70,7 +71,7 @@ export function ContactFields({ value, onChange }: TemplateFieldsProps) {
         <TextInput {...field('legalUrl')} type="url" placeholder="https://" />
         <TextInput {...field('privacyUrl')} type="url" placeholder="https://" />
       </SimpleGrid>
-      <Textarea {...field('address')} autosize maxLength={300} />
+      <Textarea {...field('address')} autosize {...INPUTS.pdf.setTemplate.template.contact.address} />
     </>
   );
 }

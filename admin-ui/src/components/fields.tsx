@@ -29,6 +29,7 @@ export function TextField({ onChange, ...props }: TextFieldProps) {
 
 type SelectFieldProps<Value> = FieldProps<Value> & Omit<NativeSelectProps, 'value' | 'onChange'>;
 
+/** The only select. It is the browser's own, which suits phones and screen readers. */
 export function SelectField<Value extends string>({ onChange, ...props }: SelectFieldProps<Value>) {
   return <NativeSelect {...props} onChange={({ currentTarget }) => onChange(currentTarget.value as Value)} />;
 }
@@ -73,21 +74,6 @@ export function RadioGroupField<V extends string>({ choices, onChange, ...group 
 export function SearchField(props: TextFieldProps) {
   const { t } = useTranslation();
   return <TextField leftSection={<IconSearch size={16} aria-hidden />} label={t('search')} {...props} />;
-}
-
-const TEXT_CHARS_MAX = 300; // The server's limit.
-
-/** The operator's note to the sender of a queued message that is being bounced. */
-export function BounceTextField(props: FieldProps<string>) {
-  const { t } = useTranslation();
-  return (
-    <TextField
-      label={t('queue.words')}
-      description={t('queue.wordsHelp')}
-      maxLength={TEXT_CHARS_MAX}
-      {...props}
-    />
-  );
 }
 
 /** The STARTTLS switch for a key server or directory connection. */

@@ -11,6 +11,7 @@ import {
   useState,
 } from 'react';
 import { useTranslation } from 'react-i18next';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { SecondaryButton } from './buttons.tsx';
 import { Dialog } from './dialog.tsx';
 import { StackForm } from './forms.tsx';
@@ -110,7 +111,8 @@ export interface ReasonDialogProps extends Omit<FormDialogProps<unknown>, 'onSub
   onConfirm(reason: string): Promise<unknown>;
 }
 
-const REASON_CHARS_MIN = 3;
+/** Every procedure that requires a reason has the same bounds for it. */
+const REASON = INPUTS.tokens.revoke.reason;
 
 export const singleLine = (text: string): string => text.replace(/[\r\n]+/g, ' ');
 
@@ -136,7 +138,7 @@ export function ReasonDialog({ needsReason = true, word, onConfirm, children, ..
     <FormDialog
       {...props}
       form={{ ...props.form, reset }}
-      blocked={props.blocked || !isConfirmed || (needsReason && reason.length < REASON_CHARS_MIN)}
+      blocked={props.blocked || !isConfirmed || (needsReason && reason.length < REASON.minLength)}
       onSubmit={() => onConfirm(reason)}
     >
       {children}
@@ -146,7 +148,7 @@ export function ReasonDialog({ needsReason = true, word, onConfirm, children, ..
         {...form.parsed('reason', singleLine)}
         onKeyDown={submitOnEnter}
         required={needsReason}
-        maxLength={500}
+        maxLength={REASON.maxLength}
         autosize
         minRows={2}
         data-autofocus

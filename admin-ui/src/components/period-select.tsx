@@ -1,6 +1,6 @@
 /** Selects the period that the charts cover. */
-import { NativeSelect } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
+import { SelectField } from './fields.tsx';
 
 const PERIODS = ['24h', '7d', '30d'] as const;
 export type Period = (typeof PERIODS)[number];
@@ -8,11 +8,11 @@ export type Period = (typeof PERIODS)[number];
 export function PeriodSelect({ value, onChange }: { value: Period; onChange(value: Period): void }) {
   const { t } = useTranslation();
   return (
-    <NativeSelect
+    <SelectField
       aria-label={t('plot.period')}
       data={PERIODS.map((period) => ({ value: period, label: t(`plot.periods.${period}`) }))}
       value={value}
-      onChange={({ currentTarget }) => onChange(currentTarget.value as Period)}
+      onChange={onChange}
     />
   );
 }

@@ -1,9 +1,10 @@
 /** Colour scheme and language. Both apply immediately and only to this browser. */
 
-import { NativeSelect, SegmentedControl, useMantineColorScheme, VisuallyHidden } from '@mantine/core';
+import { SegmentedControl, useMantineColorScheme, VisuallyHidden } from '@mantine/core';
 import { IconDeviceDesktop, IconMoon, IconSun } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { LANGUAGES, type Language, setLanguage } from '#ui/locale/languages.ts';
+import { SelectField } from './fields.tsx';
 import { toastError } from './toast.tsx';
 
 export function ColourSchemeSwitch() {
@@ -33,11 +34,11 @@ export function ColourSchemeSwitch() {
 export function LanguageSelect() {
   const { t, i18n } = useTranslation();
   return (
-    <NativeSelect
+    <SelectField
       size="xs"
       aria-label={t('language')}
       value={i18n.language}
-      onChange={(event) => setLanguage(event.currentTarget.value as Language).catch(toastError)}
+      onChange={(language) => setLanguage(language as Language).catch(toastError)}
       data={Object.entries(LANGUAGES).map(([value, label]) => ({ value, label }))}
     />
   );

@@ -1,8 +1,9 @@
 /** A dialog that edits one configuration record, with errors at its fields. */
-import { Checkbox, NativeSelect, NumberInput, SimpleGrid, Textarea, TextInput } from '@mantine/core';
+import { Checkbox, NumberInput, SimpleGrid, Textarea, TextInput } from '@mantine/core';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { TextError } from '#ui/api/error-text.ts';
+import { SelectField } from './fields.tsx';
 import { ReasonDialog } from './form-dialog.tsx';
 import {
   type ConfigRecord,
@@ -132,7 +133,7 @@ function FieldInput({ topic, field, form, isFirst }: FieldInputProps) {
     case 'choice': {
       const label = (choice: string): string => t(`${topic}.choice.${id}.${choice || 'unset'}`);
       return (
-        <NativeSelect
+        <SelectField
           {...input}
           data={field.choices?.map((choice) => ({ value: choice, label: label(choice) }))}
         />

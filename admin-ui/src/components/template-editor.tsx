@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import type { QueryScope } from '#ui/api/query-client.ts';
 import type { MailLanguage } from '#ui/api/types.ts';
 import { type FieldProps, SelectField } from './fields.tsx';
@@ -12,7 +13,7 @@ import { QueryResult } from './query-result.tsx';
 
 const ALL_DOMAINS = '*';
 
-export const MAIL_LANGUAGES: readonly MailLanguage[] = ['en', 'de', 'nl', 'fr'];
+export const MAIL_LANGUAGES = INPUTS.people.setDomainLanguage.language;
 
 interface TemplateEditorProps<Template> {
   readonly title: string;

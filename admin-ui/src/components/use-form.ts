@@ -24,7 +24,7 @@ type ValueAt<Values, At> = Values extends unknown
 
 /** Accepts a change event or the new value, whichever the input provides. */
 type OnChange = (change: unknown) => void;
-type TextChange = ChangeEvent<HTMLInputElement | HTMLTextAreaElement | HTMLSelectElement>;
+type TextChange = string | ChangeEvent<HTMLInputElement | HTMLTextAreaElement>;
 
 export interface Form<Values extends object>
   extends Pick<UseFormReturnType<Values>, 'values' | 'setValues' | 'reset' | 'onSubmit'> {
@@ -32,11 +32,11 @@ export interface Form<Values extends object>
   field<At extends Path<Values>>(
     path: At,
   ): { value: ValueAt<Values, At>; onChange: OnChange; error?: string };
-  /** Props for a text input or native select whose text is converted on each change. Null is shown as empty. */
+  /** Props for a text input or select whose text is converted on each change. Null is shown as empty. */
   parsed<At extends Path<Values>>(
     path: At,
     parse: (text: string) => ValueAt<Values, At>,
-  ): { value: string; onChange(event: TextChange): void; error?: string };
+  ): { value: string; onChange(change: TextChange): void; error?: string };
   /** Props that bind a checkbox or switch to a value. */
   checkbox(path: Path<Values>): { checked: boolean; onChange: OnChange };
   /** Shows each problem at its field until that is edited, and focuses the first. Returns whether there were none. */
@@ -72,7 +72,8 @@ export function useForm<Values extends object>(initialValues: Values, onEdit?: (
       return {
         ...rest,
         value: String(value ?? ''),
-        onChange: (event) => onChange(parse(event.currentTarget.value)),
+        onChange: (change) =>
+          onChange(parse(typeof change === 'string' ? change : change.currentTarget.value)),
       };
     },
     checkbox(path) {

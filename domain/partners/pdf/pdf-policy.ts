@@ -36,7 +36,7 @@ export const pdfPolicySchema = z.strictObject({
   /** Null = never. */
   expiresAfterDays: z.number().int().min(1).max(3650).nullable().default(null),
   /** How a generated password reaches the recipient: through the sender, an external messenger, or by SMS if a number is known. */
-  delivery: z.enum(['sender', 'messenger', 'sms']).default('sender'),
+  delivery: z.enum(['sender', 'sms', 'messenger']).default('sender'),
   /** The messenger's endpoint (docs/guides/pdfmail.md). */
   messengerUrl: webAddress.nullable().default(null),
   /** The partner chooses a password before the first message is sent: in the portal for PDFs, otherwise in webmail. */

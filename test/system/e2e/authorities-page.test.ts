@@ -89,8 +89,9 @@ describe('the internal CA page', () => {
   it('sets the certificate profile', async () => {
     await page.getByRole('button', { name: 'Add profile' }).click();
     await page.getByLabel('Validity (days)').fill('365');
-    await page.getByRole('combobox', { name: 'Post-quantum keys' }).click();
-    await page.getByRole('option', { name: 'ML-KEM-768 + ML-DSA-65' }).click();
+    await page
+      .getByRole('combobox', { name: 'Post-quantum keys' })
+      .selectOption({ label: 'ML-KEM-768 + ML-DSA-65' });
     await page.getByLabel('Organisation name').fill('Example Ltd');
     await page.getByLabel('Registration number').fill('NTRNL-12345678');
     await page.getByLabel('Country').fill('nl');
@@ -122,8 +123,7 @@ describe('the internal CA page', () => {
     await stage.accessible('a connected CA');
     await stage.shot('a connected CA');
     await page.getByRole('button', { name: 'Connect CA' }).click();
-    await page.getByRole('combobox', { name: 'Protocol' }).click();
-    await page.getByRole('option', { name: 'ACME' }).click();
+    await page.getByRole('combobox', { name: 'Protocol' }).selectOption('acme');
     await page.getByLabel('Directory URL').fill('https://acme.example/directory');
     await page.getByLabel('Contact email address').fill('postmaster@example.org');
     await page.getByLabel('Reason').fill('contract 13');
@@ -134,19 +134,18 @@ describe('the internal CA page', () => {
 
   it('connects a commercial CA with a product from the connection test', async () => {
     await page.getByRole('button', { name: 'Connect CA' }).click();
-    await page.getByRole('combobox', { name: 'Protocol' }).click();
-    await page.getByRole('option', { name: 'SCEP' }).click();
+    await page.getByRole('combobox', { name: 'Protocol' }).selectOption('scep');
     await page.getByLabel('CA fingerprint').waitFor();
     await stage.accessible('connect a CA by SCEP');
     await stage.shot('connect a CA by SCEP');
-    await page.getByRole('combobox', { name: 'Protocol' }).click();
-    await page.getByRole('option', { name: 'DigiCert' }).click();
+    await page.getByRole('combobox', { name: 'Protocol' }).selectOption('digicert');
     await page.getByRole('textbox', { name: 'API key' }).fill('BQ7KEY');
     await page.getByRole('button', { name: 'Test connection' }).click();
     await page.getByText('The CA accepted the API key.').waitFor();
     await stage.shot('connect DigiCert');
-    await page.getByRole('combobox', { name: 'Product' }).click();
-    await page.getByRole('option', { name: 'Secure Email for Individual' }).click();
+    await page
+      .getByRole('combobox', { name: 'Product' })
+      .selectOption({ label: 'Secure Email for Individual' });
     await page.getByText('This will place 120 orders').scrollIntoViewIfNeeded();
     await stage.shot('the orders of a connection');
     await page.getByLabel('Reason').fill('contract 14');

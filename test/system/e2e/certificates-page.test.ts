@@ -139,10 +139,8 @@ describe('the keys and certificates page', () => {
   it('sets the algorithms and message format for an external user', async () => {
     await page.goto(`${web.url}/certificates/smime/${'1a'.repeat(32)}`);
     await page.getByRole('button', { name: 'Choose algorithms' }).click();
-    await page.getByRole('combobox', { name: 'Profile' }).click();
-    await page.getByRole('option', { name: 'Post-quantum' }).click();
-    await page.getByRole('combobox', { name: 'Signature format' }).click();
-    await page.getByRole('option', { name: 'opaque-signed' }).click();
+    await page.getByRole('combobox', { name: 'Profile' }).selectOption({ label: 'Post-quantum' });
+    await page.getByRole('combobox', { name: 'Signature format' }).selectOption({ label: 'opaque-signed' });
     await page.getByLabel('Reason').fill('their new gateway');
     await accessible('algorithms');
     await shot('algorithms');

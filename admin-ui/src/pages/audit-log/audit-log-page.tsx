@@ -8,6 +8,7 @@ import { getRouteApi } from '@tanstack/react-router';
 import { useEffect, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { AuditRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -28,7 +29,7 @@ import { EventPanel, eventColumns } from './event-table.tsx';
 const DEBOUNCE_MS = 250;
 const PAGE_ROWS = 50;
 const PAGE_REQUESTS_MAX = 10; // Each request scans only a part of a long log.
-const RESPONSE_ROWS_MAX = 200; // The server's maximum page size.
+const RESPONSE_ROWS_MAX = INPUTS.audit.events.limit.max;
 const EXPORT_RESPONSES_MAX = 100; // Limits the wait to a few seconds.
 const KINDS_MAX = 60; // As many as fit in a request URL. Only a search for one or two letters matches more.
 const VIEWS = ['changes', 'sign-ins', 'searches', 'system', 'all'] as const;

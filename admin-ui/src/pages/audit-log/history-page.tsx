@@ -1,9 +1,11 @@
 /** The history of one certificate, key, user, rule or operator, newest first. */
-import { Button, NativeSelect, TextInput } from '@mantine/core';
+import { Button, TextInput } from '@mantine/core';
 import { IconHistory } from '@tabler/icons-react';
 import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import type { HistorySubject } from '#ui/auth/history-link.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { InlineForm } from '#ui/components/forms.tsx';
 import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
 import { TextLink } from '#ui/components/links.tsx';
@@ -60,13 +62,18 @@ function SubjectForm({ subject }: { subject: HistorySubject }) {
   });
   return (
     <InlineForm onSubmit={show}>
-      <NativeSelect
+      <SelectField
         flex="1 1 140px"
         label={t('past.history.what')}
         data={SUBJECT_KINDS.map((value) => ({ value, label: t(`past.thing.${value}`) }))}
         {...form.field('of')}
       />
-      <TextInput flex="3 1 220px" label={t('past.history.id')} maxLength={320} {...form.field('id')} />
+      <TextInput
+        flex="3 1 220px"
+        label={t('past.history.id')}
+        {...INPUTS.audit.history.id}
+        {...form.field('id')}
+      />
       {of === 'rule' && (
         <OrganisationSelect
           label={t('organisation.whoseRules')}

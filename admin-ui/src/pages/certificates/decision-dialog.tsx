@@ -1,9 +1,11 @@
 /** Asks for the reason to trust, distrust, renew or revoke a certificate or key, or to export its revocation certificate. */
-import { Checkbox, Select } from '@mantine/core';
+import { Checkbox } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import type { CertificateRow } from '#ui/api/types.ts';
+import { SelectField } from '#ui/components/fields.tsx';
 import { saveFile } from '#ui/components/files.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { LongText } from '#ui/components/text.tsx';
@@ -15,13 +17,7 @@ import { reportHolds } from './report-holds.ts';
 export type Decision = 'trusted' | 'distrusted' | 'revoke' | 'renew' | 'saveRevocation';
 type RevocationReason = Parameters<typeof api.certificates.revoke.mutate>[0]['why'];
 
-const REVOCATION_REASONS: readonly RevocationReason[] = [
-  'unspecified',
-  'keyCompromise',
-  'affiliationChanged',
-  'superseded',
-  'cessationOfOperation',
-];
+const REVOCATION_REASONS = INPUTS.certificates.revoke.why;
 
 interface DecisionDialogProps {
   readonly certificate: CertificateRow;
@@ -72,7 +68,7 @@ export function DecisionDialog({ certificate, decision, onClose }: DecisionDialo
         />
       )}
       {dialogDecision === 'revoke' && (
-        <Select
+        <SelectField
           label={t(`revocation.label${keySuffix}`)}
           {...form.field('why')}
           data={REVOCATION_REASONS.map((value) => ({ value, label: t(`revocation.${value}`) }))}

@@ -6,6 +6,7 @@ import { type DragEvent, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api, isApiError } from '#ui/api/client.ts';
 import { errorText } from '#ui/api/error-text.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import { invalidate } from '#ui/api/query-client.ts';
 import type { ImportReport } from '#ui/api/types.ts';
@@ -88,7 +89,12 @@ function Confirm({ busy, onConfirm }: { busy: boolean; onConfirm(reason: string)
     <StackForm onSubmit={form.onSubmit(() => onConfirm(form.values.reason.trim()))} gap="xs">
       <Notice tone="calm">{t('import.compare')}</Notice>
       <Group align="flex-end">
-        <TextInput flex={1} label={t('import.reason')} {...form.field('reason')} maxLength={500} />
+        <TextInput
+          flex={1}
+          label={t('import.reason')}
+          {...form.field('reason')}
+          {...INPUTS.certificates.import.reason}
+        />
         <Button type="submit" loading={busy}>
           {t('import.confirm')}
         </Button>

@@ -3,6 +3,7 @@ import { Button, Group, Radio, Stack, Textarea } from '@mantine/core';
 import type { ReactNode } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import type { ClusterToken } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { CopyTextButton } from '#ui/components/buttons.tsx';
@@ -15,7 +16,7 @@ import { useForm } from '#ui/components/use-form.ts';
 type TokenRequest = Parameters<typeof api.cluster.token.mutate>[0];
 type TokenRole = NonNullable<TokenRequest['role']>;
 
-const ROLES: readonly TokenRole[] = ['auto', 'voter', 'gateway', 'standby', 'witness'];
+const ROLES = INPUTS.cluster.token.role;
 
 const CUT_OFF_CHOICES = ['later', 'accept', 'defer'] as const;
 const SHADOW_MODES = { accept: 'prefer', defer: 'require' } as const;
@@ -90,7 +91,7 @@ export function TokenDialog({ isChoiceOpen, onClose }: { isChoiceOpen: boolean; 
         label={t('reason.label')}
         description={t('reason.help')}
         {...form.parsed('reason', singleLine)}
-        maxLength={500}
+        {...INPUTS.cluster.token.reason}
         autosize
         minRows={1}
       />

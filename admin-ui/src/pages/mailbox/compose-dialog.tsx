@@ -2,6 +2,7 @@
 import { FileInput, Textarea, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { fileAsBase64 } from '#ui/components/files.ts';
 import { dialogTexts, FormDialog } from '#ui/components/form-dialog.tsx';
@@ -49,7 +50,12 @@ export function ComposeDialog({ opened, onClose, onSent }: ComposeDialogProps) {
         {...form.field('to')}
         required
       />
-      <TextInput label={t('mailbox.subject')} {...form.field('subject')} maxLength={500} data-autofocus />
+      <TextInput
+        label={t('mailbox.subject')}
+        {...form.field('subject')}
+        {...INPUTS.mailbox.send.subject}
+        data-autofocus
+      />
       <Textarea label={t('mailbox.compose.body')} {...form.field('text')} autosize minRows={4} maxRows={12} />
       <FileInput label={t('mailbox.compose.attachment')} {...form.field('file')} clearable />
     </FormDialog>

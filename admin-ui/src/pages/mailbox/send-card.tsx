@@ -4,6 +4,7 @@ import { IconPencil, IconSend } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -17,7 +18,7 @@ import { ComposeDialog } from './compose-dialog.tsx';
 
 export type SentMessage = Awaited<ReturnType<typeof api.mailbox.send.mutate>>;
 
-const SAMPLES = ['smime', 'openpgp', 'pdf', 'webmail', 'content'] as const;
+const SAMPLES = INPUTS.mailbox.runSample.technology;
 
 export function SendCard({ onSent }: { onSent(sent: SentMessage): void }) {
   const { t } = useTranslation();

@@ -4,6 +4,7 @@ import { keepPreviousData, type QueryKey, useQuery } from '@tanstack/react-query
 import type { TFunction } from 'i18next';
 import { type ReactNode, useRef, useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import type { QuarantineList } from '#ui/api/types.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
 import { ExportButton } from '#ui/components/export-button.tsx';
@@ -17,7 +18,7 @@ import { useTrackingUrl } from './message-filters.tsx';
 
 const REFRESH_MS = 10_000;
 const PAGE_ROWS = 100; // Bulk actions apply to one page at a time.
-const EXPORT_BATCH_ROWS = 1_000; // The most that one search returns.
+const EXPORT_BATCH_ROWS = INPUTS.mails.list.limit.max;
 const EXPORT_BATCHES_MAX = 20; // Limits the wait for one file. More rows are split into several files.
 
 /** Something that the rows leave out. */

@@ -13,6 +13,7 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { isApiError } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
 import { TextField } from '#ui/components/fields.tsx';
@@ -23,7 +24,6 @@ import { toast, toastError } from '#ui/components/toast.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { actOnWaiting, FINDINGS, type MessageAction, type Waiting } from './waiting-messages.ts';
 
-const TEXT_CHARS_MAX = 300; // The server's limit.
 const NAMED_MESSAGES_MAX = 3;
 const AFFECTED_QUERIES = [trpc.mails, trpc.queue];
 
@@ -99,7 +99,7 @@ export function useMessageActions() {
         <TextField
           label={t('messageAction.bounce.label')}
           description={t('messageAction.bounce.help')}
-          maxLength={TEXT_CHARS_MAX}
+          {...INPUTS.queue.actOnHeld.text}
           {...form.field('text')}
         />
       )}

@@ -1,8 +1,9 @@
 /** The queue and the quarantine know only a message's envelope. The other columns come from its trace. */
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import type { TrackedMessage } from './message-columns.tsx';
 
-const IDS_PER_CALL = 100; // The server's limit.
+const IDS_PER_CALL = INPUTS.mails.summaries.ids.maxItems;
 
 type Summary = Pick<TrackedMessage, 'direction' | 'encryption' | 'rules'> & {
   readonly isQuarantined: boolean;

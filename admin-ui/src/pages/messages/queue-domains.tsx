@@ -4,11 +4,12 @@ import { IconArrowBackUp, IconPlayerPause, IconPlayerPlay, IconTrash } from '@ta
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { QueuedList } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
-import { BounceTextField } from '#ui/components/fields.tsx';
+import { TextField } from '#ui/components/fields.tsx';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
@@ -112,7 +113,14 @@ function CommandDialog({ command: { act, domain }, onClose }: { command: Command
       onConfirm={perform}
       invalidates={[trpc.queue.queuedEverywhere]}
     >
-      {act === 'giveBack' && <BounceTextField {...form.field('text')} />}
+      {act === 'giveBack' && (
+        <TextField
+          label={t('queue.words')}
+          description={t('queue.wordsHelp')}
+          {...INPUTS.queue.applyToDomain.text}
+          {...form.field('text')}
+        />
+      )}
     </ReasonDialog>
   );
 }

@@ -3,6 +3,7 @@
 import { IconMailCheck, IconWorld } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { QueuedRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -20,7 +21,7 @@ import { QueueDomains } from './queue-domains.tsx';
 import { RouteCard } from './route-card.tsx';
 import type { MessageAction } from './waiting-messages.ts';
 
-const STATES = ['waiting', 'stopped'] as const;
+const STATES = INPUTS.queue.queuedEverywhere.state;
 const ORDERS = (
   ['queuedAtMs', 'sender', 'recipients', 'attempts', 'nextAttemptMs', 'lastAnswer'] as const
 ).flatMap((field) => [field, `-${field}`] as const);

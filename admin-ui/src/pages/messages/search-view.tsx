@@ -4,6 +4,7 @@ import { IconLockOpen, IconMail } from '@tabler/icons-react';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { MessagePage, MessageRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -21,7 +22,7 @@ import { findWaiting, type MessageAction } from './waiting-messages.ts';
 const PAGE_ROWS = 50;
 const SORTED_ROWS = 500; // The traces are in time order only, so any other order covers this many at a time.
 
-const DIRECTIONS = ['inbound', 'outbound', 'internal'] as const;
+const DIRECTIONS = INPUTS.mails.list.direction;
 const PROTECTIONS = [
   'unencrypted',
   'encrypted',

@@ -4,6 +4,7 @@
  */
 import type { TFunction } from 'i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { failureText } from '#ui/api/reasons.ts';
 import type { QuarantineRow, QueuedRow } from '#ui/api/types.ts';
 import { toast } from '#ui/components/toast.tsx';
@@ -29,8 +30,8 @@ export const FINDINGS: ReadonlyMap<string, string> = new Map([
   ['(bounce without key)', 'bounce'],
 ]);
 
-const PARTS_MAX = 2_000; // The gateways' maximum page size.
-const IDS_PER_CALL = 500; // The server's limit.
+const PARTS_MAX = INPUTS.queue.heldEverywhere.limit.max;
+const IDS_PER_CALL = INPUTS.queue.actOnHeld.holdIds.maxItems;
 
 const appliesToQuarantine = (action: MessageAction): boolean =>
   ['release', 'reprocess', 'bounce', 'delete'].includes(action);

@@ -4,6 +4,7 @@ import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { RecipientTrace } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -73,7 +74,11 @@ export function WebmailStatus({ spoolId, recipient, marks }: WebmailStatusProps)
         form={form}
         onConfirm={(reason) => api.webmail.setExpiry.mutate({ spoolId, recipient, ...form.values, reason })}
       >
-        <NumberField label={t('messageExpiry.days')} min={1} max={3650} {...form.field('days')} />
+        <NumberField
+          label={t('messageExpiry.days')}
+          {...INPUTS.webmail.setExpiry.days}
+          {...form.field('days')}
+        />
       </ReasonDialog>
     </Group>
   );

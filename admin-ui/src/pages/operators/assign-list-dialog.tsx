@@ -1,10 +1,11 @@
 /** Chooses whose rules use a list of users or groups. */
 
-import { Autocomplete, NativeSelect } from '@mantine/core';
+import { Autocomplete } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
+import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { organisationName } from '#ui/components/organisation-select.tsx';
 import { useForm } from '#ui/components/use-form.ts';
@@ -39,7 +40,7 @@ export function AssignListDialog({ owner, organisations, onClose }: AssignListPr
         {...form.field('list')}
         required
       />
-      <NativeSelect
+      <SelectField
         label={t('organisations.owner')}
         data={[
           ...organisations.map((value) => ({ value, label: organisationName(value, t) })),

@@ -1,14 +1,16 @@
 /** The organisations that share this gateway, and the mail domains of each. */
 
-import { Group, NativeSelect, TextInput } from '@mantine/core';
+import { Group, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DomainLink } from '#ui/components/address-link.tsx';
 import { AddButton, DangerButton, RowButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { PageHeader } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
@@ -151,13 +153,13 @@ function StepDialog({ action, name, domains, onClose }: Step & { domains: string
           label={t('list.name')}
           description={t('organisations.nameHelp')}
           {...form.parsed('value', (text) => text.toLowerCase().replace(/\s/g, '-'))}
-          maxLength={40}
+          {...INPUTS.organisations.add.name}
           required
           data-autofocus
         />
       )}
       {action === 'giveDomain' && (
-        <NativeSelect
+        <SelectField
           label={t('list.domain')}
           data={['', ...domains]}
           {...form.field('value')}

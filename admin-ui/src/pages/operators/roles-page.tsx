@@ -1,14 +1,16 @@
 /** The built-in roles, and custom roles composed of the same permissions. */
 
-import { NativeSelect, SimpleGrid, TextInput } from '@mantine/core';
+import { SimpleGrid, TextInput } from '@mantine/core';
 import { IconUserShield } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton, DangerButton, RowButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
@@ -114,7 +116,7 @@ function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; o
         {...form.parsed('name', (text) => text.toLowerCase().replace(/\s/g, '-'))}
         error={isDuplicateName && t('roles.taken')}
         readOnly={!isNew}
-        maxLength={40}
+        {...INPUTS.roles.set.name}
         required
         data-autofocus={isNew || undefined}
       />
@@ -122,7 +124,7 @@ function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; o
         {areas.map((area) => {
           const names = all.permissions.filter((one) => one.area === area).map((one) => one.name);
           return (
-            <NativeSelect
+            <SelectField
               key={area}
               label={t(`roles.area.${area}`)}
               data={['', ...names].map((value) => ({
@@ -130,7 +132,7 @@ function RoleDialog({ role, all, onClose }: { role: CustomRole; all: AllRoles; o
                 label: t(`roles.level.${value.split('-')[0] || 'none'}`),
               }))}
               value={names.findLast((one) => selected.includes(one)) ?? ''}
-              onChange={({ currentTarget: { value } }) =>
+              onChange={(value) =>
                 setSelected([...selected.filter((one) => !names.includes(one)), value].filter(Boolean))
               }
             />

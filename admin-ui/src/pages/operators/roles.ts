@@ -1,17 +1,9 @@
 /** The role types and labels that the operator pages share. */
 import type { TFunction } from 'i18next';
 import type { api } from '#ui/api/client.ts';
-import type { Role } from '#ui/api/types.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 
-export const ROLES: readonly Role[] = [
-  'administrator',
-  'network-operator',
-  'user-operator',
-  'ca-operator',
-  'policy-operator',
-  'system-operator',
-  'auditor',
-];
+export const ROLES = INPUTS.operators.create.roles;
 
 export type AllRoles = Awaited<ReturnType<typeof api.roles.list.query>>;
 export type CustomRole = AllRoles['roles'][number];

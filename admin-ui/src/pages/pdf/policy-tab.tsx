@@ -2,18 +2,22 @@
  * The PDF mail policy: how passwords are generated and delivered, and what is left unencrypted. The messenger is an external
  * service, such as an SMS gateway, that delivers passwords to recipients.
  */
-import { Code, NativeSelect, NumberInput, Switch, TextInput } from '@mantine/core';
+import { Code, NumberInput, Switch, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { PdfPolicy } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { NumberField } from '#ui/components/fields.tsx';
 import { PolicyForm, PolicySection } from '#ui/components/policy-form.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import { SchemaFields } from '#ui/components/schema-fields.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import type { Form } from '#ui/components/use-form.ts';
+
+const SCHEMA = { inputs: INPUTS.pdf.setPolicy.policy, topic: 'pdf.policy', choiceTopic: 'pdf.policyWord' };
 
 export function PolicyTab() {
   const { t } = useTranslation();
@@ -36,7 +40,9 @@ export function PolicyTab() {
             <>
               <PasswordFields form={form} />
               <RegistrationFields form={form} />
-              <SendingFields form={form} />
+              <PolicySection title={t('pdf.policy.sending')}>
+                <SchemaFields {...SCHEMA} form={form} names={['encryption', 'subject', 'attachOriginal']} />
+              </PolicySection>
               {form.values.delivery === 'messenger' && messengerKey !== '' && (
                 <BodyText>
                   {t('pdf.policy.messengerKey')} <Code>{messengerKey}</Code>
@@ -58,25 +64,17 @@ function PasswordFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (
     <PolicySection title={t('pdf.policy.passwords')}>
-      <Choice form={form} name="passwordPer" options={['pair', 'recipient']} />
-      <Choice form={form} name="form" options={['digits', 'groups', 'words']} />
-      <NumberField label={t('pdf.policy.bits')} min={80} max={256} {...form.field('bits')} />
+      <SchemaFields {...SCHEMA} form={form} names={['passwordPer', 'form', 'bits']} />
       <NumberInput
         label={t('pdf.policy.expiresAfterDays')}
         placeholder={t('pdf.policy.never')}
-        min={1}
-        max={3650}
+        {...SCHEMA.inputs.expiresAfterDays}
         value={form.values.expiresAfterDays ?? ''}
         onChange={(days) => form.setValues({ expiresAfterDays: days === '' ? null : Number(days) })}
       />
-      <Choice form={form} name="delivery" options={['sender', 'sms', 'messenger']} />
+      <SchemaFields {...SCHEMA} form={form} names={['delivery']} />
       <Address form={form} name="messengerUrl" />
-      <NumberField
-        label={t('pdf.policy.chosenCharactersMin')}
-        min={10}
-        max={64}
-        {...form.field('chosenCharactersMin')}
-      />
+      <SchemaFields {...SCHEMA} form={form} names={['chosenCharactersMin']} />
       <Switch
         label={t('pdf.policy.senderMayState', { command: form.values.commands.password })}
         {...form.checkbox('senderMayState')}
@@ -89,11 +87,10 @@ function RegistrationFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (
     <PolicySection title={t('pdf.policy.registration')}>
-      <Switch label={t('pdf.policy.selfRegistration')} {...form.checkbox('selfRegistration')} />
+      <SchemaFields {...SCHEMA} form={form} names={['selfRegistration']} />
       <NumberField
         label={t('pdf.policy.registrationDays')}
-        min={1}
-        max={60}
+        {...SCHEMA.inputs.registration.expiresAfterDays}
         {...form.field('registration.expiresAfterDays')}
       />
       <TextInput
@@ -102,49 +99,12 @@ function RegistrationFields({ form }: FieldsProps) {
         value={form.values.registration.remindAfterDays.join(', ')}
       />
       <Address form={form} name="portalUrl" />
-      <Choice form={form} name="secondFactor" options={['none', 'mail']} />
-      <NumberField
-        label={t('pdf.policy.replyExpiresAfterDays')}
-        min={1}
-        max={3650}
-        {...form.field('replyExpiresAfterDays')}
-      />
-      <Switch label={t('pdf.policy.readOnline')} {...form.checkbox('readOnline')} />
-      <Switch
-        label={t('pdf.policy.singleSignIn')}
-        description={t('pdf.policy.singleSignInHelp')}
-        {...form.checkbox('singleSignIn')}
+      <SchemaFields
+        {...SCHEMA}
+        form={form}
+        names={['secondFactor', 'replyExpiresAfterDays', 'readOnline', 'singleSignIn']}
       />
     </PolicySection>
-  );
-}
-
-function SendingFields({ form }: FieldsProps) {
-  const { t } = useTranslation();
-  return (
-    <PolicySection title={t('pdf.policy.sending')}>
-      <Choice form={form} name="encryption" options={['aes-256', 'aes-128']} />
-      <Choice form={form} name="subject" options={['neutral', 'copied']} />
-      <Switch label={t('pdf.policy.attachOriginal')} {...form.checkbox('attachOriginal')} />
-    </PolicySection>
-  );
-}
-
-type ChoiceName = 'passwordPer' | 'form' | 'delivery' | 'secondFactor' | 'encryption' | 'subject';
-
-interface ChoiceProps extends FieldsProps {
-  readonly name: ChoiceName;
-  readonly options: readonly string[];
-}
-
-function Choice({ form, name, options }: ChoiceProps) {
-  const { t } = useTranslation();
-  return (
-    <NativeSelect
-      label={t(`pdf.policy.${name}`)}
-      {...form.field(name)}
-      data={options.map((option) => ({ value: option, label: t(`pdf.policyWord.${option}`) }))}
-    />
   );
 }
 

@@ -1,11 +1,12 @@
 /** The PDF template of each mail domain: form and preview. */
 
-import { Button, Group, NativeSelect, SimpleGrid, Stack, Textarea, Title } from '@mantine/core';
+import { Button, Group, SimpleGrid, Stack, Textarea, Title } from '@mantine/core';
 import { useDebouncedValue } from '@mantine/hooks';
 import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useId, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { previewKey, trpc } from '#ui/api/query-client.ts';
 import type { MailLanguage, PdfTemplate } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -47,7 +48,7 @@ function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null
           <BrandingFields value={draft} onChange={form.setValues} />
           {/* Other operators edit these together with the notifications. */}
           {!can('notices.templates') && <ContactFields value={draft} onChange={form.setValues} />}
-          <NativeSelect
+          <SelectField
             label={t('pdf.template.page')}
             {...form.parsed('page', (page) => (page === 'phone' || page === 'a4' ? page : null))}
             data={['', 'phone', 'a4'].map((page) => ({
@@ -62,7 +63,7 @@ function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null
               label={t(`pdf.template.text.${name}`)}
               placeholder={t('pdf.template.builtIn')}
               autosize
-              maxLength={2000}
+              {...INPUTS.pdf.setTemplate.template.texts.en[name]}
               value={draft.texts[language][name]}
               onChange={(event) => setText(name, event.currentTarget.value)}
             />
@@ -84,7 +85,7 @@ function TemplateForm({ domain, own }: { domain: string; own: PdfTemplate | null
 }
 
 const DEBOUNCE_MS = 400;
-const SHEETS = ['cover', 'last', 'mail', 'notice', 'invitation'] as const;
+const SHEETS = INPUTS.pdf.preview.sheet;
 type Sheet = (typeof SHEETS)[number];
 
 interface TemplatePreviewProps {

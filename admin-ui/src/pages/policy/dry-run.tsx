@@ -9,7 +9,6 @@ import {
   FileButton,
   Group,
   List,
-  NativeSelect,
   SegmentedControl,
   SimpleGrid,
   Stack,
@@ -22,9 +21,10 @@ import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { reasonText, resultText } from '#ui/api/reasons.ts';
 import type { DryRunDecision } from '#ui/api/types.ts';
-import { NumberField } from '#ui/components/fields.tsx';
+import { NumberField, SelectField } from '#ui/components/fields.tsx';
 import { fileAsBase64 } from '#ui/components/files.ts';
 import { StackForm } from '#ui/components/forms.tsx';
 import { Card, Surface } from '#ui/components/layout.tsx';
@@ -37,8 +37,8 @@ import { conditionText, useConditionKinds } from './editor/condition-kinds.ts';
 import { usePolicyScope } from './editor/policy-context.ts';
 import { EvaluatedRules } from './evaluated-rules.tsx';
 
-const ZONES = ['inside', 'outside'] as const;
-const RULE_SETS = ['published', 'draft'] as const;
+const ZONES = INPUTS.policy.explain.mail.zone;
+const RULE_SETS = INPUTS.policy.explain.book;
 
 export function DryRun({ hasDraft }: { hasDraft: boolean }) {
   const { t } = useTranslation();
@@ -161,7 +161,7 @@ function ContentFields({ form }: DryRunFieldsProps) {
     const { field } = kinds[name];
     const options = field.type === 'choice' ? field.options : [];
     return (
-      <NativeSelect
+      <SelectField
         label={conditionText(t, `${name}.name`)}
         {...form.field(name)}
         data={[

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type {
   MailLanguage,
@@ -108,7 +109,7 @@ function NoticeForm(props: NoticeFormProps) {
             <TextField
               label={t('notices.subject')}
               placeholder={t('pdf.template.builtIn')}
-              maxLength={200}
+              {...INPUTS.notices.setTemplate.template.en.newMessage.subject}
               value={subject}
               onChange={(input) => update({ subject: input })}
             />
@@ -118,7 +119,7 @@ function NoticeForm(props: NoticeFormProps) {
             placeholder={t('pdf.template.builtIn')}
             autosize
             minRows={6}
-            maxLength={2000}
+            {...INPUTS.notices.setTemplate.template.en.newMessage.text}
             value={text}
             onChange={(event) => update({ text: event.currentTarget.value })}
           />
@@ -135,7 +136,7 @@ function NoticeForm(props: NoticeFormProps) {
             label={t('branding.footer')}
             description={t('branding.footerHelp')}
             autosize
-            maxLength={2000}
+            {...INPUTS.pdf.setTemplate.template.texts.en.footer}
             value={branding.texts[language].footer}
             onChange={(event) => setFooter(event.currentTarget.value)}
           />

@@ -1,19 +1,20 @@
 /** The settings of one of our mail domains: how they are shown, and the dialogs that change or remove it. */
 
-import { NativeSelect } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { AUDIT_QUERIES, USER_QUERIES } from '#ui/api/queries.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
 import type { MailDomainRow } from '#ui/api/types.ts';
+import { SelectField } from '#ui/components/fields.tsx';
 import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { organisationName } from '#ui/components/organisation-select.tsx';
 import { MAIL_LANGUAGES } from '#ui/components/template-editor.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 
-const CHECKS = ['mail-server', 'people', 'none'] as const;
+const CHECKS = INPUTS.people.setRecipientCheck.check;
 
 /** Omits key publishing if there is no key server, and the organisation if there is only the first. */
 export function domainColumns(rows: readonly MailDomainRow[], t: TFunction): Column<MailDomainRow>[] {
@@ -82,7 +83,7 @@ function SettingsDialog({ row, onClose }: { row: MailDomainRow; onClose(): void 
       onSubmit={save}
       success={t('domains.saved', { domain })}
     >
-      <NativeSelect
+      <SelectField
         label={t('domains.recipients')}
         description={t('domains.recipientsHelp')}
         data={CHECKS.map((value) => ({ value, label: t(`domains.check.${value}`) }))}
@@ -90,7 +91,7 @@ function SettingsDialog({ row, onClose }: { row: MailDomainRow; onClose(): void 
         data-autofocus
       />
       {published !== null && (
-        <NativeSelect
+        <SelectField
           label={t('domains.keys')}
           description={t('domains.keysHelp')}
           data={[
@@ -100,7 +101,7 @@ function SettingsDialog({ row, onClose }: { row: MailDomainRow; onClose(): void 
           {...form.parsed('published', (text) => text === 'true')}
         />
       )}
-      <NativeSelect
+      <SelectField
         label={t('domains.language')}
         description={t('domains.languageHelp')}
         data={MAIL_LANGUAGES.map((value) => ({ value, label: t(`mailLanguage.${value}`) }))}

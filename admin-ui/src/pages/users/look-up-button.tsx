@@ -3,6 +3,7 @@ import { TextInput } from '@mantine/core';
 import { useNavigate } from '@tanstack/react-router';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { addressLink, domainLink } from '#ui/components/address-link.tsx';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { FormDialog } from '#ui/components/form-dialog.tsx';
@@ -29,7 +30,7 @@ export function LookUpButton({ kind }: { kind: 'address' | 'domain' }) {
         <TextInput
           label={t(`list.${kind}`)}
           {...form.field('name')}
-          maxLength={320}
+          {...INPUTS.people.locate.name}
           required
           data-autofocus
         />

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -112,7 +113,11 @@ function EnableDialog({ status, onClose }: { status: Status; onClose(): void }) 
         {...form.field('address')}
         required
       />
-      <NumberField label={t('webmail.builtIn.port')} {...form.field('port')} min={1} max={65_535} />
+      <NumberField
+        label={t('webmail.builtIn.port')}
+        {...form.field('port')}
+        {...INPUTS.webmail.enable.port}
+      />
       <Checkbox label={t('webmail.builtIn.behindTls')} {...form.checkbox('behindTls')} />
     </ReasonDialog>
   );

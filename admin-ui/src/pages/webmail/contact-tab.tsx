@@ -1,22 +1,25 @@
 /** The mailboxes of the contact page, the settings of upload links, and the sending limits of external users. */
 
-import { Group, Stack, Switch, TextInput } from '@mantine/core';
+import { Group, Stack, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
 import type { ContactSettings } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
-import { NumberField, TextField } from '#ui/components/fields.tsx';
+import { TextField } from '#ui/components/fields.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { PolicyForm, PolicySection } from '#ui/components/policy-form.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
+import { SchemaFields } from '#ui/components/schema-fields.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import type { Form } from '#ui/components/use-form.ts';
 import { useContactSettings } from './use-webmail.ts';
 
+const SCHEMA = { inputs: INPUTS.contact.setSettings.settings, topic: 'contact' };
 const LIMITS = [
   'messagesPerHour',
   'megabytesPerDay',
@@ -63,16 +66,13 @@ export function ContactTab() {
                 <MailboxFields form={form} />
                 <UploadFields form={form} />
                 <PolicySection title={t('contact.limits')}>
-                  {LIMITS.map((name) => (
-                    <NumberField
-                      key={name}
-                      label={t(`contact.limit.${name}`)}
-                      description={t('contact.noLimit')}
-                      min={0}
-                      max={1_000_000}
-                      {...form.field(name)}
-                    />
-                  ))}
+                  <SchemaFields
+                    {...SCHEMA}
+                    form={form}
+                    names={LIMITS}
+                    topic="contact.limit"
+                    description={t('contact.noLimit')}
+                  />
                 </PolicySection>
               </>
             )}
@@ -96,7 +96,7 @@ function MailboxFields({ form }: { readonly form: Form<ContactSettings> }) {
             <TextField
               label={t('contact.label')}
               flex="1 1 12rem"
-              maxLength={80}
+              {...INPUTS.contact.setSettings.settings.mailboxes.label}
               value={mailbox.label}
               onChange={(label) => set(mailboxes.with(position, { ...mailbox, label }))}
             />
@@ -126,17 +126,13 @@ function UploadFields({ form }: { readonly form: Form<ContactSettings> }) {
   const { t } = useTranslation();
   return (
     <PolicySection title={t('contact.links')}>
-      <Switch
-        label={t('contact.uploadLinks')}
-        description={t('contact.uploadLinksHelp')}
-        {...form.checkbox('uploadLinks')}
-      />
+      <SchemaFields {...SCHEMA} form={form} names={['uploadLinks']} />
       <TextInput
         label={t('contact.uploadCommand')}
         description={t('contact.uploadCommandHelp', { command: `{${form.values.uploadCommand}}` })}
         {...form.parsed('uploadCommand', (text) => text.trim().toLowerCase())}
       />
-      <NumberField label={t('contact.uploadDays')} min={1} max={365} {...form.field('uploadDays')} />
+      <SchemaFields {...SCHEMA} form={form} names={['uploadDays']} />
     </PolicySection>
   );
 }

@@ -1,16 +1,23 @@
 /** The policy for all mailboxes: the webmail URL, message retention, and limits on replies. */
 
-import { NativeSelect, Switch, TextInput } from '@mantine/core';
+import { TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
 import type { WebmailPolicy } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { NumberField } from '#ui/components/fields.tsx';
 import { PolicyForm, PolicySection } from '#ui/components/policy-form.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import { SchemaFields } from '#ui/components/schema-fields.tsx';
 import type { Form } from '#ui/components/use-form.ts';
 import { useWebmailPolicy } from './use-webmail.ts';
+
+const SCHEMA = {
+  inputs: INPUTS.webmail.setPolicy.policy,
+  topic: 'webmail.policy',
+  choiceTopic: 'pdf.policyWord',
+};
 
 export function PolicyTab() {
   const { t } = useTranslation();
@@ -33,7 +40,9 @@ export function PolicyTab() {
             <>
               <LocationFields form={form} />
               <MailboxFields form={form} />
-              <ReplyFields form={form} />
+              <PolicySection title={t('webmail.policy.answers')}>
+                <SchemaFields {...SCHEMA} form={form} names={['filesMax', 'attachmentsMbMax']} />
+              </PolicySection>
             </>
           )}
         </PolicyForm>
@@ -67,70 +76,17 @@ function LocationFields({ form }: FieldsProps) {
   );
 }
 
-type NumberName = 'keepDays' | 'announceEveryMinutes' | 'filesMax' | 'attachmentsMbMax';
-
-interface PolicyNumberProps extends FieldsProps {
-  readonly name: NumberName;
-  readonly range: readonly [number, number];
-  readonly help?: string;
-}
-
-function PolicyNumber({ form, name, range: [min, max], help }: PolicyNumberProps) {
-  const { t } = useTranslation();
-  return (
-    <NumberField
-      label={t(`webmail.policy.${name}`)}
-      description={help}
-      min={min}
-      max={max}
-      {...form.field(name)}
-    />
-  );
-}
-
 function MailboxFields({ form }: FieldsProps) {
   const { t } = useTranslation();
   return (
     <PolicySection title={t('webmail.policy.mailbox')}>
-      <PolicyNumber form={form} name="keepDays" range={[1, 3650]} help={t('webmail.policy.keepHelp')} />
-      <PolicyNumber
-        form={form}
-        name="announceEveryMinutes"
-        range={[0, 1440]}
-        help={t('webmail.policy.announceHelp')}
-      />
-      <NativeSelect
-        label={t('webmail.policy.secondFactor')}
-        description={t('webmail.policy.secondFactorHelp')}
-        {...form.field('secondFactor')}
-        data={(['none', 'mail'] as const).map((value) => ({ value, label: t(`pdf.policyWord.${value}`) }))}
-      />
+      <SchemaFields {...SCHEMA} form={form} names={['keepDays', 'announceEveryMinutes', 'secondFactor']} />
       <TextInput
         label={t('webmail.policy.resetCommand')}
         description={t('webmail.policy.resetHelp', { command: form.values.resetCommand })}
         {...form.parsed('resetCommand', (text) => text.trim().toLowerCase())}
       />
-      <Switch
-        label={t('webmail.policy.shortPasswords')}
-        description={t('webmail.policy.shortPasswordsHelp')}
-        {...form.checkbox('shortPasswords')}
-      />
-      <Switch label={t('webmail.policy.readReceipts')} {...form.checkbox('readReceipts')} />
-      <Switch
-        label={t('webmail.policy.senderControl')}
-        description={t('webmail.policy.senderControlHelp')}
-        {...form.checkbox('senderControl')}
-      />
-    </PolicySection>
-  );
-}
-
-function ReplyFields({ form }: FieldsProps) {
-  const { t } = useTranslation();
-  return (
-    <PolicySection title={t('webmail.policy.answers')}>
-      <PolicyNumber form={form} name="filesMax" range={[1, 100]} />
-      <PolicyNumber form={form} name="attachmentsMbMax" range={[1, 1000]} />
+      <SchemaFields {...SCHEMA} form={form} names={['shortPasswords', 'readReceipts', 'senderControl']} />
     </PolicySection>
   );
 }

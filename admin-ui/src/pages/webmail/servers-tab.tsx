@@ -6,6 +6,7 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { VIEWED_AT } from '#ui/api/past.ts';
 import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
 import type { WebmailServerRow } from '#ui/api/types.ts';
@@ -217,7 +218,7 @@ function ServerDialog({ servers, onClose }: { servers: readonly WebmailServerRow
         required
         autosize
         minRows={3}
-        maxLength={2000}
+        {...INPUTS.webmail.addServer.token}
         spellCheck={false}
         placeholder="SGW1.…"
       />
@@ -226,7 +227,7 @@ function ServerDialog({ servers, onClose }: { servers: readonly WebmailServerRow
         description={t('webmail.server.nameHelp')}
         {...form.parsed('name', (text) => text.toLowerCase())}
         required
-        maxLength={40}
+        {...INPUTS.webmail.addServer.name}
       />
       {servers.length > 0 && <BodyText>{t('webmail.server.second')}</BodyText>}
     </FormDialog>

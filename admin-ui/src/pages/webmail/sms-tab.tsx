@@ -5,15 +5,17 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { SmsState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { NumberField, SelectField, TextField } from '#ui/components/fields.tsx';
+import { SelectField, TextField } from '#ui/components/fields.tsx';
 import { InlineForm } from '#ui/components/forms.tsx';
 import { Card } from '#ui/components/layout.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { PolicyForm, PolicySection } from '#ui/components/policy-form.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import { SchemaFields } from '#ui/components/schema-fields.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { type Form, splitList } from '#ui/components/use-form.ts';
 import { PhoneNumbersTable } from './phone-numbers.tsx';
@@ -174,21 +176,17 @@ function ProviderFields({ form, hasSecret }: { form: Form<Values>; hasSecret: bo
 
 function LimitFields({ form }: { form: Form<Values> }) {
   const { t } = useTranslation();
-  const limit = (name: 'perNumberPerHour' | 'perDay', max: number) => (
-    <NumberField
-      label={t(`sms.field.${name}`)}
-      description={t('sms.help.limit')}
-      min={1}
-      max={max}
-      {...form.field(name)}
-    />
-  );
   return (
     <PolicySection title={t('sms.limits')}>
       <SmsText form={form} name="countries" example="+41, +49" />
       <SmsText form={form} name="defaultCountry" example="+41" />
-      {limit('perNumberPerHour', 100)}
-      {limit('perDay', 1_000_000)}
+      <SchemaFields
+        form={form}
+        inputs={INPUTS.sms.set.settings}
+        topic="sms.field"
+        description={t('sms.help.limit')}
+        names={['perNumberPerHour', 'perDay']}
+      />
       <SmsText form={form} name="directoryAttribute" />
     </PolicySection>
   );

@@ -6,6 +6,7 @@ import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { UploadLinkRow } from '#ui/api/types.ts';
@@ -111,7 +112,11 @@ function CreateDialog({ days, onClose }: { days: number; onClose(): void }) {
     >
       <TextInput label={t('contact.issuedTo')} {...form.field('issuedTo')} required data-autofocus />
       <TextInput label={t('contact.owner')} {...form.field('owner')} required />
-      <NumberField label={t('contact.uploadDays')} min={1} max={365} {...form.field('days')} />
+      <NumberField
+        label={t('contact.uploadDays')}
+        {...INPUTS.contact.createLink.days}
+        {...form.field('days')}
+      />
     </FormDialog>
   );
 }

@@ -9,6 +9,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { SharedKeys } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -27,7 +28,7 @@ import { BodyText } from '#ui/components/text.tsx';
 import { toastError } from '#ui/components/toast.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 
-const TECHNOLOGIES = ['smime', 'openpgp'] as const;
+const TECHNOLOGIES = INPUTS.domainKeys.renew.technology;
 type Technology = (typeof TECHNOLOGIES)[number];
 type Step = { readonly domain: string; readonly action: Technology | 'retire' };
 

@@ -1,16 +1,18 @@
 /** Chooses one mail domain, or `*` for all of them. */
-import { Select, type SelectProps } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { trpc } from '#ui/api/query-client.ts';
+import { type FieldProps, SelectField } from '#ui/components/fields.tsx';
 
-export function DomainSelect(props: SelectProps) {
+export function DomainSelect(props: FieldProps<string> & { readonly disabled?: boolean }) {
   const { t } = useTranslation();
   const domains = useQuery(trpc.people.domains.queryOptions()).data?.map(({ domain }) => domain) ?? [];
+  // The selected domain may have been removed since.
+  const names = [...new Set(['*', ...domains, props.value])];
   return (
-    <Select
+    <SelectField
       label={t('profiles.for')}
-      data={[{ value: '*', label: t('profiles.all') }, ...domains]}
+      data={names.map((value) => ({ value, label: value === '*' ? t('profiles.all') : value }))}
       {...props}
     />
   );

@@ -1,13 +1,15 @@
 /** Connects an external CA to a mail domain, or edits the connection. */
 
-import { FileInput, NumberInput, PasswordInput, Select, Switch, TextInput } from '@mantine/core';
+import { FileInput, NumberInput, PasswordInput, Switch, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { IssuerRow } from '#ui/api/types.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { fileAsText } from '#ui/components/files.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
@@ -43,8 +45,8 @@ const PROTOCOLS: Record<Protocol, { label: string; url: string; isVendor?: true;
 };
 
 const VENDOR_LIMIT = 100;
-const ORDER_FOR = ['senders', 'known-senders', 'known-users'] as const;
-const WHILE_PENDING = ['internal-ca', 'wait'] as const;
+const ORDER_FOR = INPUTS.issuers.set.orderFor;
+const WHILE_PENDING = INPUTS.issuers.set.whilePending;
 
 interface DialogProps {
   /** Null for a new issuer. */
@@ -122,13 +124,12 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
         {...form.field('group')}
         disabled={row !== null}
       />
-      <Select
+      <SelectField
         label={t('issuers.field.protocol')}
         value={protocol}
-        allowDeselect={false}
         onChange={(value) => {
-          const next = PROTOCOLS[value as Protocol];
-          form.setValues({ protocol: value as Protocol, password: '', product: '' });
+          const next = PROTOCOLS[value];
+          form.setValues({ protocol: value, password: '', product: '' });
           if (next.isVendor || isVendor) form.setValues({ url: next.isVendor ? next.url : '' });
           if (next.isVendor && ordersPerMonth === null) form.setValues({ ordersPerMonth: VENDOR_LIMIT });
           if (!row) form.setValues({ autoRevoke: next.settings.length > 0 });
@@ -204,10 +205,12 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
           const label = t(`issuers.field.${setting}`);
           const data = choicesFor(setting).map(({ id, name }) => ({ value: id, label: name }));
           if (data.length === 0) return <TextInput key={setting} label={label} {...form.field(setting)} />;
-          const onChange = (value: string | null): void => form.setValues({ [setting]: value ?? '' });
-          return <Select key={setting} {...{ label, data, onChange }} value={values[setting]} />;
+          const isListed = data.some(({ value }) => value === values[setting]);
+          // Otherwise the first choice would appear selected.
+          if (!isListed) data.unshift({ value: values[setting], label: values[setting] });
+          return <SelectField key={setting} label={label} data={data} {...form.field(setting)} />;
         })}
-      <Select
+      <SelectField
         label={t('issuers.field.orderFor')}
         description={t('issuers.orderForHelp')}
         {...form.field('orderFor')}
@@ -216,11 +219,11 @@ export function IssuerDialog({ row, onClose }: DialogProps) {
       <NumberInput
         label={t('issuers.field.ordersPerMonth')}
         description={t('issuers.limitHelp')}
-        min={1}
+        {...INPUTS.issuers.set.ordersPerMonth}
         allowDecimal={false}
         {...form.field('ordersPerMonth')}
       />
-      <Select
+      <SelectField
         label={t('issuers.field.whilePending')}
         {...form.field('whilePending')}
         data={WHILE_PENDING.map((value) => ({ value, label: t(`issuers.whilePending.${value}`) }))}

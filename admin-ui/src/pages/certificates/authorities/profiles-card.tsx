@@ -1,15 +1,16 @@
 /** The certificate profiles for new user certificates, by mail domain. */
 
-import { Group, Select, TextInput } from '@mantine/core';
+import { Group, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { ProfileRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
-import { NumberField } from '#ui/components/fields.tsx';
+import { NumberField, SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
@@ -18,15 +19,7 @@ import { BodyText } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { DomainSelect } from './domain-select.tsx';
 
-const KEYS = ['rsa-2048', 'rsa-3072', 'rsa-4096', 'p-256', 'p-384', 'p-521'] as const;
-const NONE = 'none';
-const POST_QUANTUM = [
-  NONE,
-  'ml-kem-768',
-  'ml-kem-1024',
-  'ml-kem-768+ml-dsa-65',
-  'ml-kem-1024+ml-dsa-87',
-] as const;
+const KEYS = INPUTS.issuance.setProfile.profile.key;
 /** For example, `ML-KEM-768 + ML-DSA-65`. */
 const keysText = (keys: string): string => keys.toUpperCase().replace('+', ' + ');
 const DEFAULT_PROFILE: ProfileRow = {
@@ -136,17 +129,16 @@ function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {
       <DomainSelect {...form.field('domain')} />
       <NumberField
         label={t('profiles.validity')}
-        min={90}
-        max={824}
+        {...INPUTS.issuance.setProfile.profile.validityDays}
         {...form.field('profile.validityDays')}
       />
-      <Select
+      <SelectField
         label={t('profiles.key')}
         description={t('profiles.keyHelp')}
         {...form.field('profile.key')}
         data={KEYS.map((value) => ({ value, label: value.toUpperCase().replace('RSA-', 'RSA ') }))}
       />
-      <Select
+      <SelectField
         label={t('profiles.number')}
         {...form.field('profile.certificates')}
         data={(['two', 'one'] as const).map((value) => ({
@@ -154,23 +146,23 @@ function ProfileDialog({ row, onClose }: { row: ProfileRow; onClose(): void }) {
           label: t(`profiles.certificates.${value}`),
         }))}
       />
-      <Select
+      <SelectField
         label={t('profiles.postQuantum')}
         description={t('profiles.postQuantumHelp')}
-        value={profile.postQuantum ?? NONE}
-        onChange={(value) => {
-          const postQuantum = POST_QUANTUM.find((one) => one === value && one !== NONE);
-          form.setValues({ profile: { ...profile, postQuantum: postQuantum as typeof profile.postQuantum } });
-        }}
-        data={POST_QUANTUM.map((value) => ({
-          value,
-          label: value === NONE ? t('profiles.noPostQuantum') : keysText(value),
-        }))}
+        value={profile.postQuantum ?? ''}
+        onChange={(keys) => form.setValues({ profile: { ...profile, postQuantum: keys || undefined } })}
+        data={[
+          { value: '', label: t('profiles.noPostQuantum') },
+          ...INPUTS.issuance.setProfile.profile.postQuantum.map((value) => ({
+            value,
+            label: keysText(value),
+          })),
+        ]}
       />
       <TextInput
         label={t('profiles.organization')}
         description={t('profiles.organizationHelp')}
-        maxLength={64}
+        {...INPUTS.issuance.setProfile.profile.organization.name}
         {...form.field('organization.name')}
       />
       {hasOrganization && (

@@ -1,14 +1,16 @@
 /** Bulk reissuing of user certificates: start, pause and monitor a run. */
 
-import { Button, Group, NumberInput, Progress, Select, Switch } from '@mantine/core';
+import { Button, Group, NumberInput, Progress, Switch } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { AuthorityRow, ReissueProgress } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Card } from '#ui/components/layout.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
@@ -151,7 +153,7 @@ function ReissueDialog({ authorities, onClose }: { authorities: readonly Authori
       onConfirm={begin}
       invalidates={[trpc.issuance.reissue, trpc.issuance.countReissue]}
     >
-      <Select
+      <SelectField
         label={t('reissue.whom')}
         {...form.field('scope')}
         data={[
@@ -170,13 +172,13 @@ function ReissueDialog({ authorities, onClose }: { authorities: readonly Authori
         description={t('reissue.keepKeysHelp')}
         {...form.checkbox('keepKeys')}
       />
-      <Select
+      <SelectField
         label={t('reissue.revoke')}
         {...form.field('revoke')}
         data={REVOKE_WHEN.map((value) => ({ value, label: t(`reissue.revokeWhen.${value}`) }))}
       />
       {revoke !== 'never' && (
-        <Select
+        <SelectField
           label={t('revocation.label')}
           {...form.field('why')}
           data={REVOCATION_REASONS.map((value) => ({ value, label: t(`revocation.${value}`) }))}
@@ -185,10 +187,14 @@ function ReissueDialog({ authorities, onClose }: { authorities: readonly Authori
       <NumberInput
         label={t('reissue.first')}
         description={t('reissue.firstHelp')}
-        min={1}
+        {...INPUTS.issuance.beginReissue.first}
         {...form.field('first')}
       />
-      <NumberInput label={t('reissue.perMinute')} min={1} {...form.field('perMinute')} />
+      <NumberInput
+        label={t('reissue.perMinute')}
+        {...INPUTS.issuance.beginReissue.perMinute}
+        {...form.field('perMinute')}
+      />
     </ReasonDialog>
   );
 }

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { fileAsBase64, saveFile } from '#ui/components/files.ts';
@@ -17,7 +18,7 @@ import { toast } from '#ui/components/toast.tsx';
 import { useApprovalRedirect } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
 
-const PASSWORD_CHARS_MIN = 12; // The server's minimum for this file.
+const PASSWORD_CHARS_MIN = INPUTS.authorities.saveKey.password.minLength;
 type Step = 'save' | 'remove' | 'lend';
 
 /** Manages the root CA's private key, which is either stored on the gateways or kept offline and loaded for an hour at a time. */

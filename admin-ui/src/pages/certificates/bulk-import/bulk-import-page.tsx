@@ -7,6 +7,7 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
 import type { ImportJob } from '#ui/api/types.ts';
@@ -127,7 +128,7 @@ export function BulkImportPage() {
                   label={t(previewed === 'keys' ? 'import.reason' : 'reason.label')}
                   required={previewed !== 'keys'}
                   {...form.field('reason')}
-                  maxLength={500}
+                  {...INPUTS.imports.start.reason}
                 />
                 <Group>
                   <Button type="submit">{t('import.confirm')}</Button>

@@ -6,6 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { viewedNowMs } from '#ui/api/past.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { ExpiringRow } from '#ui/api/types.ts';
@@ -24,7 +25,7 @@ import { ImportDialog } from '../import-dialog.tsx';
 import { RemedyButton } from './remedy-button.tsx';
 
 const DAYS = ['30', '90', '365'] as const;
-const OWNERS = ['all', 'ours', 'partners'] as const;
+const OWNERS = INPUTS.certificates.endings.whose;
 
 export function ExpiringPage() {
   const { t } = useTranslation();

@@ -1,6 +1,6 @@
 /** Trust on first use: the domains that it applies to, and the keys that it has accepted. */
 
-import { Select, Stack, TextInput } from '@mantine/core';
+import { Stack, TextInput } from '@mantine/core';
 import { IconCertificate } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
@@ -13,6 +13,7 @@ import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink, DomainLink } from '#ui/components/address-link.tsx';
 import { AddButton, RowButton } from '#ui/components/buttons.tsx';
 import { badgeColumn } from '#ui/components/columns.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
 import { certificateLink, TextLink } from '#ui/components/links.tsx';
@@ -138,7 +139,7 @@ function SettingDialog({ setting, name, onClose }: { setting: Setting; name: str
           required
         />
       )}
-      <Select
+      <SelectField
         label={t('firstUse.title')}
         {...form.field('choice')}
         data={choices.map((value) => ({ value, label: t(`firstUse.${value}`) }))}

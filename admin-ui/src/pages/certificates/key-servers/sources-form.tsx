@@ -5,6 +5,7 @@ import { IconArrowUp, IconPencil, IconPlus, IconTrash, IconWorldSearch } from '@
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { KeySearchState, KeySource } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -138,8 +139,8 @@ export function SourcesForm({ state }: { state: KeySearchState }) {
           <NumberField
             label={t('keyServers.wait')}
             description={t('keyServers.waitHelp')}
-            min={1}
-            max={60}
+            min={INPUTS.keySearch.set.search.waitMs.min / SECOND_MS}
+            max={INPUTS.keySearch.set.search.waitMs.max / SECOND_MS}
             maw={280}
             disabled={!canEdit}
             value={draft.waitMs / SECOND_MS}

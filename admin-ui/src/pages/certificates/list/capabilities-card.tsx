@@ -1,11 +1,12 @@
 /** The capabilities of a partner's mail client and the algorithms chosen as a result. An operator can override them. */
-import { DataList, Select } from '@mantine/core';
+import { DataList } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import type { CertificateDetail } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonButton } from '#ui/components/form-dialog.tsx';
 import { formatDateTime } from '#ui/components/format.tsx';
 import { Card } from '#ui/components/layout.tsx';
@@ -76,7 +77,7 @@ function ChooseProfileButton({ capabilities }: { capabilities: Capabilities }) {
       success={t('abilities.chosen', { address: target })}
       invalidates={CERTIFICATE_QUERIES}
     >
-      <Select
+      <SelectField
         label={t('abilities.target')}
         {...form.field('target')}
         data={[
@@ -84,7 +85,7 @@ function ChooseProfileButton({ capabilities }: { capabilities: Capabilities }) {
           { value: domain, label: t('abilities.domain', { domain }) },
         ]}
       />
-      <Select
+      <SelectField
         label={t('abilities.profile')}
         {...form.field('profile')}
         data={[...new Set([...PROFILES, capabilities.profile])].map((value) => ({
@@ -92,12 +93,12 @@ function ChooseProfileButton({ capabilities }: { capabilities: Capabilities }) {
           label: t(`profile.${value}.name`, value),
         }))}
       />
-      <Select
+      <SelectField
         label={t('abilities.signForm')}
         {...form.field('signForm')}
         data={SIGN_FORMS.map((value) => ({ value, label: t(`mailForm.${value}`) }))}
       />
-      <Select
+      <SelectField
         label={t('abilities.headers')}
         {...form.field('headers')}
         data={HEADERS.map((value) => ({ value, label: t(`mailForm.${value}`) }))}

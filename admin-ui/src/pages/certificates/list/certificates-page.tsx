@@ -7,6 +7,7 @@ import { getRouteApi } from '@tanstack/react-router';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { viewedNowMs } from '#ui/api/past.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { CertificateRow } from '#ui/api/types.ts';
@@ -27,8 +28,8 @@ import { PendingNotice } from '../trust-notices.tsx';
 import { CertificateState, stateOf } from './certificate-state.tsx';
 import { SelectionActions } from './selection-actions.tsx';
 
-const KINDS = ['own', 'partner', 'authority'] as const;
-const TECHNOLOGIES = ['smime', 'openpgp'] as const;
+const KINDS = INPUTS.certificates.list.kind;
+const TECHNOLOGIES = INPUTS.certificates.list.technology;
 const route = getRouteApi('/certificates');
 
 export function CertificatesPage() {

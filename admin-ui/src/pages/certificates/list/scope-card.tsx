@@ -3,14 +3,16 @@
  * is `reach` and the tag separator is `mark`.
  */
 
-import { Group, List, Select, TextInput } from '@mantine/core';
+import { Group, List, TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import type { CertificateDetail } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton, SubtleButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Card } from '#ui/components/layout.tsx';
 import { BodyText } from '#ui/components/text.tsx';
@@ -19,7 +21,7 @@ import { useMayChange } from '../use-may-change.ts';
 
 type Tags = CertificateDetail['reach']['tags'][number];
 
-const SEPARATORS: readonly Tags['mark'][] = ['+', '-', 'none'];
+const SEPARATORS = INPUTS.certificates.chooseTagMark.mark;
 
 type ScopeEdit = { kind: 'assign' } | { kind: 'unassign'; to: string } | ({ kind: 'tags' } & Tags);
 
@@ -100,7 +102,7 @@ function ScopeDialog({ certificate: { id, kind }, edit, onClose }: ScopeDialogPr
     >
       {edit.kind === 'assign' && <TextInput label={t('reach.to')} {...form.field('to')} required />}
       {edit.kind === 'tags' && (
-        <Select
+        <SelectField
           label={edit.domain}
           {...form.field('mark')}
           data={SEPARATORS.map((value) => ({ value, label: t(`reach.mark.${value}`) }))}

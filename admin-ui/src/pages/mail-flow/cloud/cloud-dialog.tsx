@@ -2,6 +2,7 @@
 import { Checkbox, PasswordInput, TextInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { CLOUD_QUERIES } from '#ui/api/queries.ts';
 import type { CloudServerRow, CloudSettings } from '#ui/api/types.ts';
 import { RadioGroupField, TextField } from '#ui/components/fields.tsx';
@@ -83,7 +84,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
             label={t('cloud.name')}
             description={t('cloud.nameHelp')}
             required
-            maxLength={40}
+            {...INPUTS.cloud.add.name}
             {...form.parsed('name', (text) => text.toLowerCase())}
           />
         </>
@@ -122,7 +123,7 @@ export function CloudDialog({ server, onClose, onDone }: CloudDialogProps) {
         <TextInput
           label={t('reason.label')}
           description={t('reason.optional')}
-          maxLength={500}
+          {...INPUTS.cloud.add.reason}
           {...form.field('reason')}
         />
       )}

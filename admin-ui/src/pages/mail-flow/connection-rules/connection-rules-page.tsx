@@ -1,6 +1,6 @@
 /** The connection rules, and a test of what they do with a connection. */
 
-import { Group, NativeSelect, SimpleGrid, Stack, TextInput } from '@mantine/core';
+import { Group, SimpleGrid, Stack, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -8,6 +8,7 @@ import { trpc } from '#ui/api/query-client.ts';
 import type { RulesTestResult } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { StackForm } from '#ui/components/forms.tsx';
 import { PageHeader, Surface } from '#ui/components/layout.tsx';
 import { ButtonLink } from '#ui/components/links.tsx';
@@ -72,7 +73,7 @@ function TestCard({ listeners }: { listeners: readonly string[] }) {
             {...form.field('peer')}
             required
           />
-          <NativeSelect
+          <SelectField
             label={t('connectionRules.field.listener')}
             {...form.field('listener')}
             data={[{ value: '', label: t('connectionRules.each') }, ...listeners]}

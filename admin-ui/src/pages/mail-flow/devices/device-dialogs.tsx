@@ -1,22 +1,15 @@
 /** The dialogs of the Devices page. */
 
-import {
-  Button,
-  Checkbox,
-  Group,
-  NativeSelect,
-  NumberInput,
-  Stack,
-  Textarea,
-  TextInput,
-} from '@mantine/core';
+import { Button, Checkbox, Group, NumberInput, Stack, Textarea, TextInput } from '@mantine/core';
 import type { TFunction } from 'i18next';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { DeviceRow } from '#ui/api/types.ts';
 import { Dialog } from '#ui/components/dialog.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { fileAsBase64, saveFile } from '#ui/components/files.ts';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
@@ -104,13 +97,12 @@ export function DeviceActionDialog({ action, device, onClose }: DeviceActionDial
         <NumberInput
           label={t('devices.field.oldFor')}
           description={t('devices.help.oldFor')}
-          min={0}
-          max={2160}
+          {...INPUTS.devices.newPassword.oldForHours}
           {...form.field('oldForHours')}
         />
       )}
       {action === 'distrust' && (
-        <NativeSelect label={t('devices.field.proof')} data={credentials} {...form.field('proof')} />
+        <SelectField label={t('devices.field.proof')} data={credentials} {...form.field('proof')} />
       )}
       {action === 'trust' && (
         <>
@@ -207,9 +199,17 @@ export function DeviceDialog({ device, onClose }: DeviceDialogProps) {
       />
       <TextInput {...texts('peers')} placeholder="10.1.0.0/16" {...form.field('peers')} />
       <Checkbox {...texts('byAddress')} {...form.checkbox('byAddress')} />
-      <NumberInput {...texts('perHour')} min={1} {...form.field('perHour')} />
+      <NumberInput
+        {...texts('perHour')}
+        {...INPUTS.devices.add.settings.mailsPerHour}
+        {...form.field('perHour')}
+      />
       <TextInput type="date" label={t('devices.field.until')} {...form.field('until')} />
-      <TextInput label={t('devices.field.note')} {...form.field('note')} maxLength={500} />
+      <TextInput
+        label={t('devices.field.note')}
+        {...form.field('note')}
+        {...INPUTS.devices.add.settings.note}
+      />
     </ReasonDialog>
   );
 }

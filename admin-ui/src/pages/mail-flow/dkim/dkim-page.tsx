@@ -1,6 +1,6 @@
 /** The mail domains' DKIM keys, and the authentication checks for incoming mail. */
 
-import { Button, Checkbox, Group, NativeSelect, Stack } from '@mantine/core';
+import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import { IconSignature } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useRef, useState } from 'react';
@@ -10,6 +10,7 @@ import { trpc } from '#ui/api/query-client.ts';
 import type { DkimState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, CopyTextButton, RowButton, SubtleButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonButton, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate } from '#ui/components/format.tsx';
 import { Card, EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
@@ -248,7 +249,7 @@ function MailChecksCard({ state }: { state: DkimState }) {
         disabled={!canEdit}
       />
       {seals && (
-        <NativeSelect
+        <SelectField
           label={t('dkim.checks.sealer')}
           {...form.parsed('sealer', (domain) => domain || null)}
           disabled={!canEdit}

@@ -1,6 +1,6 @@
 /** Each operator's sign-in method, with actions to remove a lost factor or link the operator to an identity provider account. */
 
-import { NativeSelect, TextInput } from '@mantine/core';
+import { TextInput } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -9,6 +9,7 @@ import type { SignInState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
 import { badgeColumn } from '#ui/components/columns.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
@@ -105,7 +106,7 @@ function AccountDialog({ action, account, onClose }: AccountChange & { onClose()
           data-autofocus
         />
       ) : (
-        <NativeSelect
+        <SelectField
           label={t('accounts.which')}
           data={[
             { value: 'all', label: t('accounts.all') },

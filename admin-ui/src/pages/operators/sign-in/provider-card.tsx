@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { ALL_QUERIES, trpc } from '#ui/api/query-client.ts';
 import type { SignInState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -64,8 +65,6 @@ export function ProviderCard({ provider }: Pick<SignInState, 'provider'>) {
 }
 
 const DEFAULT_PROVIDER = { name: '', issuer: '', clientId: '', trust: '', scopes: 'profile', rolesClaim: '' };
-
-const GRACE_HOURS = { min: 4, max: 720 }; // The server's limits.
 
 const words = (text: string): string[] => text.split(/[\s,]+/).filter(Boolean);
 
@@ -131,7 +130,7 @@ function ProviderDialog({ provider, onClose }: Pick<SignInState, 'provider'> & {
         <NumberField
           label={t('sso.graceHours')}
           description={t('sso.graceHoursHelp')}
-          {...GRACE_HOURS}
+          {...INPUTS.signIn.setProvider.graceHours}
           {...form.field('graceHours')}
         />
       )}

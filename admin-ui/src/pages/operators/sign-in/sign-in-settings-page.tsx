@@ -1,10 +1,11 @@
 /** The sign-in settings: policy, break-glass account, identity provider, each operator's methods, and active sessions. */
 
-import { Button, Group, Stack, Switch } from '@mantine/core';
+import { Button, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { ALL_QUERIES, trpc } from '#ui/api/query-client.ts';
 import type { SignInState } from '#ui/api/types.ts';
 import { endSessions, SessionList, type SessionRow } from '#ui/auth/session-list.tsx';
@@ -19,6 +20,7 @@ import { Notice } from '#ui/components/notice.tsx';
 import { PolicyForm } from '#ui/components/policy-form.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
+import { SchemaFields } from '#ui/components/schema-fields.tsx';
 import { BodyText, StatusBadge } from '#ui/components/text.tsx';
 import { RevokedTokens } from '../revoked-tokens.tsx';
 import { AccountList } from './account-list.tsx';
@@ -76,22 +78,19 @@ function Policy({ state: { policy, secondFactorAfterDemo } }: { state: SignInSta
       >
         {(form) => (
           <>
-            {(['secondFactor', 'confirmDangerous'] as const).map((name) => (
-              <Switch
-                key={name}
-                label={t(`signInSettings.${name}`)}
-                description={t(`signInSettings.${name}Help`)}
-                {...form.checkbox(name)}
-              />
-            ))}
+            <SchemaFields
+              form={form}
+              inputs={INPUTS.signIn.setPolicy}
+              topic="signInSettings"
+              names={['secondFactor', 'confirmDangerous']}
+            />
             {(['initialPasswordHours', 'callsPerMinute'] as const).map((name) => (
               <NumberField
                 key={name}
                 label={t(`signInSettings.${name}`)}
                 description={t(`signInSettings.${name}Help`)}
                 {...form.field(name)}
-                min={0}
-                max={name === 'initialPasswordHours' ? 720 : 1_000_000}
+                {...INPUTS.signIn.setPolicy[name]}
                 allowDecimal={false}
                 maw={480}
               />

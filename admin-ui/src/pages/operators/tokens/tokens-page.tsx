@@ -6,6 +6,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { TokenRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -125,7 +126,6 @@ function TokenState({ row: { state, untilMs } }: { row: TokenRow }) {
 }
 
 const DEFAULT_DAYS = 90;
-const DAYS_MAX = 366; // The server's limit.
 const SUGGESTIONS_MAX = 30;
 
 interface TokenOptions {
@@ -200,7 +200,12 @@ function TokenFields({ form }: { form: Form<TokenOptions> }) {
           {...form.field('chosen')}
         />
       )}
-      <NumberField label={t('tokens.days')} min={1} max={DAYS_MAX} hideControls {...form.field('days')} />
+      <NumberField
+        label={t('tokens.days')}
+        {...INPUTS.tokens.make.days}
+        hideControls
+        {...form.field('days')}
+      />
       <OrganisationSelect
         label={t('organisation.sees')}
         none={t('organisation.seesAll')}

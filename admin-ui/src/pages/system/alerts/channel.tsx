@@ -4,6 +4,7 @@ import { Box, FileInput, PasswordInput, TextInput } from '@mantine/core';
 import { IconBell } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
@@ -146,7 +147,7 @@ export function ChannelDialog({ channel, existingChannels, onClose }: ChannelDia
         label={t('alarms.field.name')}
         {...form.parsed('name', (text) => text.toLowerCase().replace(/[^a-z0-9]/g, '-'))}
         error={isDuplicateName && t('alarms.taken')}
-        maxLength={40}
+        {...INPUTS.alarms.setChannel.name}
         readOnly={channel !== null}
         required
       />

@@ -1,13 +1,14 @@
 /** Creates or edits the backup plan. */
 
-import { Group, NativeSelect, PasswordInput, Textarea, TextInput } from '@mantine/core';
+import { Group, PasswordInput, Textarea, TextInput } from '@mantine/core';
 import { useMutation } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { RowButton } from '#ui/components/buttons.tsx';
-import { NumberField, RadioGroupField } from '#ui/components/fields.tsx';
+import { NumberField, RadioGroupField, SelectField } from '#ui/components/fields.tsx';
 import { saveFile } from '#ui/components/files.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatTime } from '#ui/components/format.tsx';
@@ -81,13 +82,13 @@ export function PlanDialog({ plan, onClose }: { plan: BackupPlan | null; onClose
     >
       <KeyFields form={form} />
       <TargetFields form={form} hasSecret={plan?.target.kind === 's3'} />
-      <NativeSelect
+      <SelectField
         label={t('backup.field.everyHours')}
         data={INTERVALS_HOURS.map((hours) => ({ value: String(hours), label: t(`backup.every.${hours}`) }))}
         {...form.parsed('everyHours', Number)}
       />
       {everyHours > 1 && (
-        <NativeSelect
+        <SelectField
           label={t('backup.field.atHourUtc')}
           data={HOURS.map((hour) => ({ value: String(hour), label: hourText(hour) }))}
           {...form.parsed('atHourUtc', Number)}
@@ -96,8 +97,7 @@ export function PlanDialog({ plan, onClose }: { plan: BackupPlan | null; onClose
       <NumberField
         label={t('backup.field.keepDays')}
         description={t('backup.keepHelp')}
-        min={1}
-        max={3660}
+        {...INPUTS.backups.set.keepDays}
         {...form.field('keepDays')}
       />
     </ReasonDialog>

@@ -1,13 +1,15 @@
 /** Each gateway's machine: its run level, undelivered messages, processes and log level. */
 
-import { Button, Checkbox, Group, NativeSelect, Stack } from '@mantine/core';
+import { Button, Checkbox, Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatBytes, formatDateTime, formatDuration, locale } from '#ui/components/format.tsx';
 import { Card, PageHeader, Surface } from '#ui/components/layout.tsx';
@@ -38,7 +40,7 @@ type MachineRow = Awaited<ReturnType<typeof api.system.machines.query>>[number];
 type MachineState = NonNullable<MachineRow['state']>;
 
 const TONES = { running: 'good', draining: 'warn', stopped: 'bad' } as const;
-const LEVELS = ['running', 'draining', 'stopped'] as const;
+const LEVELS = INPUTS.system.setRunLevel.level;
 
 function MachineCard({ row, onChanged }: { row: MachineRow; onChanged(): void }) {
   const { t } = useTranslation();
@@ -279,13 +281,13 @@ function LogLevelDialog({ gateway, ...callbacks }: DialogProps) {
       }
       {...callbacks}
     >
-      <NativeSelect
+      <SelectField
         label={t('machines.log.level')}
         {...form.field('level')}
         data={LOG_LEVELS.map((value) => ({ value, label: t(`machines.log.levels.${value}`) }))}
       />
       {level !== 'usual' && (
-        <NativeSelect
+        <SelectField
           label={t('machines.log.time')}
           {...form.parsed('minutes', Number)}
           data={MINUTES.map((one) => ({

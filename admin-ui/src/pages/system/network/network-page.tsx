@@ -3,7 +3,7 @@
  * confirmed in time.
  */
 
-import { Button, Checkbox, Group, NativeSelect, Text, Textarea, TextInput } from '@mantine/core';
+import { Button, Checkbox, Group, Text, Textarea, TextInput } from '@mantine/core';
 import { useMutation, useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -11,6 +11,7 @@ import { api, isApiError } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
+import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDateTime, formatDuration, formatTime } from '#ui/components/format.tsx';
 import { Card, PageHeader } from '#ui/components/layout.tsx';
@@ -240,7 +241,7 @@ function NetworkDialog(props: DialogProps) {
           <TextInput {...field('timeServers')} />
         </>
       )}
-      <NativeSelect
+      <SelectField
         label={t('network.time')}
         {...form.parsed('seconds', Number)}
         data={SECONDS.map((one) => ({ value: String(one), label: formatDuration(one * 1e6) }))}

@@ -3,6 +3,7 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { AUDIT_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
@@ -11,7 +12,7 @@ import { Card } from '#ui/components/layout.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 
-const LANGUAGES = ['en', 'de', 'nl', 'fr'] as const;
+const LANGUAGES = INPUTS.externalUsers.setLanguage.language;
 type Language = (typeof LANGUAGES)[number];
 
 /** Shown only for a user with a webmail account or a PDF password, where the language is stored. */

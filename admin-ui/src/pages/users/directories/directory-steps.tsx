@@ -2,6 +2,7 @@
 import { Checkbox, PasswordInput, TagsInput, TextInput } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { DirectorySettings } from '#ui/api/types.ts';
 import {
@@ -36,7 +37,7 @@ export function SourceStep({ form, isNew }: StepProps) {
             label={t('directories.name')}
             description={t('directories.nameHelp')}
             {...form.field('name')}
-            maxLength={60}
+            {...INPUTS.directories.set.settings.name}
             required
           />
           <RadioGroupField<DirectoryKind>
@@ -103,7 +104,7 @@ export function BindStep({ form, isNew, once: oneTimePurpose }: StepProps) {
         description={!oneTimePurpose && t('directories.userHelp')}
         placeholder="sealgate@example.org"
         autoComplete="off"
-        maxLength={500}
+        {...INPUTS.directories.set.settings.user.dn}
         value={user?.dn ?? ''}
         onChange={(input) => form.setValues({ user: changedUser(user, { dn: input }) })}
       />
@@ -132,7 +133,7 @@ export function UsersStep({ form, once: oneTimePurpose }: StepProps) {
           label={t('directories.base')}
           description={t('directories.baseHelp')}
           placeholder="OU=Staff,DC=example,DC=org"
-          maxLength={500}
+          {...INPUTS.directories.set.settings.base}
           {...form.field('base')}
         />
       )}
@@ -141,7 +142,7 @@ export function UsersStep({ form, once: oneTimePurpose }: StepProps) {
           label={t('directories.filter')}
           description={t('directories.filterHelp')}
           placeholder={examples?.people ?? '(employeeType=internal)'}
-          maxLength={1000}
+          {...INPUTS.directories.set.settings.peopleFilter}
           {...form.field('peopleFilter')}
         />
       )}
@@ -150,7 +151,7 @@ export function UsersStep({ form, once: oneTimePurpose }: StepProps) {
           label={t('directories.groupsFilter')}
           description={t('directories.groupsFilterHelp')}
           placeholder={examples?.groups}
-          maxLength={1000}
+          {...INPUTS.directories.set.settings.groupsFilter}
           {...form.field('groupsFilter')}
         />
       )}
@@ -318,7 +319,7 @@ export function ReadingStep({ form }: StepProps) {
         <TextInput
           key={name}
           label={t(`directories.reading.${name}`)}
-          maxLength={60}
+          {...INPUTS.directories.set.settings.peopleList}
           required
           {...form.field(name)}
         />

@@ -4,6 +4,7 @@ import { keepPreviousData, useQuery } from '@tanstack/react-query';
 import { useMemo, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { AUDIT_QUERIES, USER_QUERIES } from '#ui/api/queries.ts';
 import { previewKey, trpc } from '#ui/api/query-client.ts';
 import type { FileImport } from '#ui/api/types.ts';
@@ -116,7 +117,7 @@ export function ImportDialog({ seats = false, read: directoryData, onClose }: Im
         label={t('reason.label')}
         description={t('reason.optional')}
         {...form.parsed('reason', singleLine)}
-        maxLength={500}
+        {...INPUTS.directory.import.reason}
         autosize
       />
     </FormDialog>

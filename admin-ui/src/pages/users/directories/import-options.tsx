@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { FileImport } from '#ui/api/types.ts';
 import { SelectField } from '#ui/components/fields.tsx';
@@ -40,7 +41,7 @@ export function ListOptions({ list, options, onChange }: OptionsProps & { list: 
           event.preventDefault();
           onChange({ list: name.trim() });
         }}
-        maxLength={60}
+        {...INPUTS.directory.import.list}
       />
       <Checkbox
         label={t('directory.keepOthers')}
@@ -51,15 +52,7 @@ export function ListOptions({ list, options, onChange }: OptionsProps & { list: 
   );
 }
 
-const ENCODINGS = [
-  'windows-1252',
-  'windows-1250',
-  'windows-1251',
-  'windows-1253',
-  'windows-1254',
-  'windows-1257',
-  'macintosh',
-] as const;
+const ENCODINGS = INPUTS.directory.import.encoding;
 
 export function FileOptions({ preview, options, onChange }: OptionsProps & { preview: FileImport }) {
   const { t } = useTranslation();
