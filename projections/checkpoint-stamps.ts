@@ -1,10 +1,9 @@
 /** Time stamps of the event log: the interval, the latest stamp, and whether any events are not yet covered. */
 
 import {
-  STAMP_POLICY_STREAM,
   STAMPS_STREAM,
   type Stamps,
-  stampPolicyDecider,
+  stampIntervalSetting,
   stampsDecider,
 } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { evolve } from './folds.ts';
@@ -17,7 +16,7 @@ interface SavedStamps {
 }
 
 export class CheckpointStampsProjection implements Projection<SavedStamps> {
-  everyMinutes = stampPolicyDecider.zero;
+  everyMinutes = stampIntervalSetting.zero;
   stamps = stampsDecider.zero;
   /** Position of the last event that is not about a stamp itself. */
   #lastChange = 0n;
@@ -25,8 +24,8 @@ export class CheckpointStampsProjection implements Projection<SavedStamps> {
   apply(event: RecordedEvent): void {
     if (event.stream === STAMPS_STREAM) this.stamps = evolve(stampsDecider, this.stamps, event);
     else this.#lastChange = event.position;
-    if (event.stream === STAMP_POLICY_STREAM)
-      this.everyMinutes = evolve(stampPolicyDecider, this.everyMinutes, event);
+    if (event.stream === stampIntervalSetting.stream)
+      this.everyMinutes = evolve(stampIntervalSetting, this.everyMinutes, event);
   }
 
   get hasUnstamped(): boolean {

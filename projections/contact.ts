@@ -1,10 +1,9 @@
 /** The contact page, upload links and sending limits. */
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import {
-  CONTACT_SETTINGS_STREAM,
   type ContactMailbox,
   type ContactSettings,
-  contactSettingsDecider,
+  contactSetting,
 } from '#domain/partners/contact/contact-settings.ts';
 import { UPLOAD_LINK, type UploadLink, uploadLinkDecider } from '#domain/partners/contact/upload-link.ts';
 import { CategoryProjection, evolve } from './folds.ts';
@@ -18,13 +17,12 @@ interface SavedContact {
 
 export class ContactProjection implements Projection<SavedContact> {
   readonly #links = new CategoryProjection(UPLOAD_LINK, uploadLinkDecider);
-  settings: ContactSettings = contactSettingsDecider.zero;
+  settings: ContactSettings = contactSetting.zero;
   /** Whether visitors have ever been able to write. */
   wasEverOpen = false;
 
   apply(event: RecordedEvent): void {
-    if (event.stream === CONTACT_SETTINGS_STREAM)
-      this.settings = evolve(contactSettingsDecider, this.settings, event);
+    if (event.stream === contactSetting.stream) this.settings = evolve(contactSetting, this.settings, event);
     else this.#links.apply(event);
     this.wasEverOpen ||= this.settings.uploadLinks || this.settings.mailboxes.length > 0;
   }

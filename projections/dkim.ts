@@ -1,7 +1,7 @@
 /** The DKIM keys of our mail domains, and the authentication checks for incoming mail. */
 
 import { type DkimKeys, type DomainDkim, dkimDecider } from '#domain/mail/dkim/dkim-keys.ts';
-import { MAIL_CHECKS_STREAM, type MailChecks, mailChecksDecider } from '#domain/mail/dkim/mail-checks.ts';
+import { type MailChecks, mailChecksSetting } from '#domain/mail/dkim/mail-checks.ts';
 import { CategoryProjection, evolve } from './folds.ts';
 import type { Projection, RecordedEvent } from './recorded-event.ts';
 
@@ -13,12 +13,13 @@ interface SavedDkim {
 
 export class DkimProjection implements Projection<SavedDkim> {
   readonly #domains = new CategoryProjection('dkim', dkimDecider);
-  checks = mailChecksDecider.zero;
+  checks = mailChecksSetting.zero;
   /** Increases with every change. */
   version = 0;
 
   apply(event: RecordedEvent): void {
-    if (event.stream === MAIL_CHECKS_STREAM) this.checks = evolve(mailChecksDecider, this.checks, event);
+    if (event.stream === mailChecksSetting.stream)
+      this.checks = evolve(mailChecksSetting, this.checks, event);
     else if (!this.#domains.apply(event)) return;
     this.version += 1;
   }

@@ -7,7 +7,7 @@ import { addressKey } from '#domain/formats/address/address.ts';
 import { type PdfAccess, pdfAccessDecider } from '#domain/partners/pdf/pdf-access.ts';
 import { type PdfInvitation, pdfInvitationDecider } from '#domain/partners/pdf/pdf-invitation.ts';
 import { anySenderOf, type PdfPair, pdfPairDecider } from '#domain/partners/pdf/pdf-pair.ts';
-import { PDF_POLICY_STREAM, type PdfPolicy, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
+import { type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import {
   DEFAULT_TEMPLATE,
   EMPTY_TEMPLATE,
@@ -35,10 +35,10 @@ export class PdfProjection implements Projection<SavedPdf> {
   readonly #invitations = new CategoryProjection('pdf-invitation', pdfInvitationDecider);
   readonly #accesses = new CategoryProjection('pdf-access', pdfAccessDecider);
   readonly #templates = new CategoryProjection('pdf-template', templateDecider);
-  policy: PdfPolicy = pdfPolicyDecider.zero;
+  policy: PdfPolicy = pdfPolicySetting.zero;
 
   apply(event: RecordedEvent): void {
-    if (event.stream === PDF_POLICY_STREAM) this.policy = evolve(pdfPolicyDecider, this.policy, event);
+    if (event.stream === pdfPolicySetting.stream) this.policy = evolve(pdfPolicySetting, this.policy, event);
     this.#pairs.apply(event);
     this.#invitations.apply(event);
     this.#accesses.apply(event);

@@ -12,7 +12,7 @@ import {
 } from '#domain/users/mail-domain.ts';
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { type Person, type PersonEvent, personDecider } from '#domain/users/person.ts';
-import { SEATS_STREAM, type Seats, seatsDecider } from '#domain/users/seats.ts';
+import { type Seats, seatLimitSetting } from '#domain/users/seats.ts';
 import type { ErasuresProjection } from './erasures.ts';
 import { evolve } from './folds.ts';
 import { type Projection, type RecordedEvent, refill, streamId } from './recorded-event.ts';
@@ -48,7 +48,7 @@ export class PeopleProjection implements Projection<SavedPeople> {
   readonly #people = new Map<string, PersonRow>();
   readonly #domains = new Map<string, { state: MailDomain; sinceMs: number }>();
 
-  #seatLimit = seatsDecider.zero;
+  #seatLimit = seatLimitSetting.zero;
   #domainOwners: Readonly<Record<string, string>> | null = null;
   readonly #erasures: Pick<ErasuresProjection, 'pseudonymsOf'>;
 
@@ -57,8 +57,8 @@ export class PeopleProjection implements Projection<SavedPeople> {
   }
 
   apply(event: RecordedEvent): void {
-    if (event.stream === SEATS_STREAM) {
-      this.#seatLimit = evolve(seatsDecider, this.#seatLimit, event);
+    if (event.stream === seatLimitSetting.stream) {
+      this.#seatLimit = evolve(seatLimitSetting, this.#seatLimit, event);
       return;
     }
     const domain = streamId(event, 'mail-domain');

@@ -1,13 +1,9 @@
 /** Settings that have no read model because their users read the stream directly. They are folded here to show past states. */
 
-import {
-  STAMP_POLICY_STREAM,
-  STAMPS_STREAM,
-  stampPolicyDecider,
-  stampsDecider,
-} from '#domain/admin/audit/checkpoint-stamp.ts';
+import { STAMPS_STREAM, stampsDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { BACKUP_PLAN_STREAM, backupPlanDecider, targetLocation } from '#domain/admin/backup/backup-plan.ts';
 import { ROLE_SPLIT_STREAM, roleSplitDecider } from '#domain/admin/operators/role-split.ts';
+import { LOG_SETTINGS } from '#domain/admin/settings/log-settings.ts';
 import { CHECKLIST_STREAM, checklistDecider } from '#domain/admin/setup/checklist.ts';
 import { settingsDecider } from '#domain/admin/setup/settings-record.ts';
 import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
@@ -20,15 +16,13 @@ import {
 import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { UPGRADE_STREAM, upgradeDecider } from '#domain/cluster/upgrade.ts';
+import { isSameJson } from '#domain/kernel/canonical-json.ts';
+import { type DeclaredSetting, toFields } from '#domain/kernel/setting.ts';
 import { HELD_DIGEST_STREAM, heldDigestDecider } from '#domain/mail/held-digest.ts';
-import { PREVIEW_SETTING_STREAM, previewSettingDecider } from '#domain/mail/preview-setting.ts';
 import { certificateProfileDecider } from '#domain/pki/certificates/certificate-profile.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
-import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/pki/certificates/owner-notice.ts';
 import { REISSUE_STREAM, reissueDecider } from '#domain/pki/certificates/reissue.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
-import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/pki/keys/key-storage-policy.ts';
-import { SEATS_STREAM, seatsDecider } from '#domain/users/seats.ts';
 import { evolve, type Fold } from './folds.ts';
 import type { RecordedEvent } from './recorded-event.ts';
 import { type StateRow, shortDigest } from './state-row.ts';
@@ -66,7 +60,15 @@ const sharedFields = (server: string, { certificate, order }: SharedServer): Fie
   },
 });
 
+function declared(decider: DeclaredSetting<unknown>): Setting {
+  const { stream, field, zero, admin } = decider;
+  return setting(stream, decider, (value) =>
+    admin.audit === 'row-if-changed' && isSameJson(value, zero) ? null : toFields(field, value),
+  );
+}
+
 const SETTINGS: readonly Setting[] = [
+  ...LOG_SETTINGS.filter(({ admin }) => admin.audit !== 'own-section').map(declared),
   setting('certificate-profile/', certificateProfileDecider, (profile) => profile && { ...profile }),
   setting(ISSUING_STREAM, issuingDecider, ({ people, servers, requests }) => ({
     people,
@@ -89,7 +91,6 @@ const SETTINGS: readonly Setting[] = [
       ? null
       : { servers: used.map(([server, shared]) => sharedFields(server, shared)) };
   }),
-  setting(OWNER_NOTICE_STREAM, ownerNoticeDecider, ({ wanted }) => ({ wanted })),
   setting(REISSUE_STREAM, reissueDecider, (reissue) =>
     reissue.status === 'none' ? null : { state: reissue.status, plan: reissue.plan, people: reissue.people },
   ),
@@ -103,13 +104,10 @@ const SETTINGS: readonly Setting[] = [
       trusts: trusts.map(shortDigest),
     })),
   })),
-  setting(KEY_RESIDENCE_STREAM, keyResidenceDecider, (residence) => ({ ...residence })),
   setting(HELD_DIGEST_STREAM, heldDigestDecider, ({ settings }) => settings && { ...settings }),
-  setting(PREVIEW_SETTING_STREAM, previewSettingDecider, (enabled) => (enabled ? { enabled } : null)),
   setting(MONTHLY_REPORT_STREAM, monthlyReportDecider, ({ to }) => (to.length > 0 ? { to } : null)),
   setting(CHECKLIST_STREAM, checklistDecider, (dismissed) => (dismissed.length > 0 ? { dismissed } : null)),
   setting(ROLE_SPLIT_STREAM, roleSplitDecider, (isConfirmed) => (isConfirmed ? { isConfirmed } : null)),
-  setting(STAMP_POLICY_STREAM, stampPolicyDecider, (everyMinutes) => ({ everyMinutes })),
   setting(STAMPS_STREAM, stampsDecider, ({ last, failure }) => ({
     stampedUntil: last?.position ?? null,
     failure: failure?.why ?? null,
@@ -137,7 +135,6 @@ const SETTINGS: readonly Setting[] = [
         }
       : null,
   ),
-  setting(SEATS_STREAM, seatsDecider, (limit) => ({ limit })),
 ];
 
 const isPrefix = ({ stream }: Setting): boolean => stream.endsWith('/');

@@ -19,11 +19,7 @@ import {
   type ConnectionPolicy,
   connectionPolicyDecider,
 } from '#domain/mail/connection-rules/connection-policy.ts';
-import {
-  SMS_SETTINGS_STREAM,
-  type SmsConfiguration,
-  smsSettingsDecider,
-} from '#domain/partners/sms/sms-settings.ts';
+import { type SmsConfiguration, smsSetting } from '#domain/partners/sms/sms-settings.ts';
 import {
   type PublicRoots,
   publicRootsDecider,
@@ -35,12 +31,8 @@ import {
   type TimeStampServers,
   timeStampDecider,
 } from '#domain/pki/certificates/time-stamp-servers.ts';
-import {
-  DISCOVERY_SETTINGS_STREAM,
-  type DiscoverySettings,
-  discoverySettingsDecider,
-} from '#domain/pki/discovery/discovery-settings.ts';
-import { KEY_SEARCH_STREAM, type KeySearch, keySearchDecider } from '#domain/pki/partners/key-search.ts';
+import { type DiscoverySettings, discoverySetting } from '#domain/pki/discovery/discovery-settings.ts';
+import { type KeySearch, keySearchSetting } from '#domain/pki/partners/key-search.ts';
 import {
   DIRECTORIES_STREAM,
   type Directory,
@@ -52,7 +44,7 @@ import { StreamProjection } from './folds.ts';
 /** Where external users' keys are looked up. */
 export class KeySearchProjection extends StreamProjection<KeySearch> {
   constructor() {
-    super(KEY_SEARCH_STREAM, keySearchDecider);
+    super(keySearchSetting.stream, keySearchSetting);
   }
 
   get search(): KeySearch {
@@ -74,7 +66,7 @@ export class PublicRootsProjection extends StreamProjection<PublicRoots> {
 /** The recipients whose domain keys are discovered. */
 export class DiscoverySettingsProjection extends StreamProjection<DiscoverySettings> {
   constructor() {
-    super(DISCOVERY_SETTINGS_STREAM, discoverySettingsDecider);
+    super(discoverySetting.stream, discoverySetting);
   }
 
   get settings(): DiscoverySettings {
@@ -101,7 +93,7 @@ export class TimeStampsProjection extends StreamProjection<TimeStampServers> {
 /** The SMS provider and its limits. */
 export class SmsProjection extends StreamProjection<SmsConfiguration> {
   constructor() {
-    super(SMS_SETTINGS_STREAM, smsSettingsDecider);
+    super(smsSetting.stream, smsSetting);
   }
 
   get configuration(): SmsConfiguration {

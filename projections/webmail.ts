@@ -2,11 +2,7 @@
 
 import { addressKey } from '#domain/formats/address/address.ts';
 import { type WebmailAccount, webmailAccountDecider } from '#domain/partners/webmail/webmail-account.ts';
-import {
-  WEBMAIL_POLICY_STREAM,
-  type WebmailPolicy,
-  webmailPolicyDecider,
-} from '#domain/partners/webmail/webmail-policy.ts';
+import { type WebmailPolicy, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import {
   type WebmailServer,
   type WebmailServerFacts,
@@ -38,13 +34,13 @@ export class WebmailProjection implements Projection<SavedWebmail> {
   readonly #suffixed = new Map<string, Set<string>>();
   readonly #servers = new CategoryProjection('webmail-server', webmailServerDecider);
   #builtIn = new Set<string>();
-  policy: WebmailPolicy = webmailPolicyDecider.zero;
+  policy: WebmailPolicy = webmailPolicySetting.zero;
   /** Increases with every change to the servers or the policy. */
   version = 0;
 
   apply(event: RecordedEvent): void {
-    if (event.stream === WEBMAIL_POLICY_STREAM) {
-      this.policy = evolve(webmailPolicyDecider, this.policy, event);
+    if (event.stream === webmailPolicySetting.stream) {
+      this.policy = evolve(webmailPolicySetting, this.policy, event);
       this.version += 1;
     }
     if (this.#servers.apply(event)) this.#onServerChange(event);

@@ -11,6 +11,9 @@ export function canonicalJson(value: unknown): Uint8Array {
   return Buffer.from(canonicalText(value), 'utf8');
 }
 
+/** Ignores the order of keys, which are sorted in an event that is read back from the log. */
+export const isSameJson = (a: unknown, b: unknown): boolean => canonicalText(a) === canonicalText(b);
+
 /** Throws SyntaxError for invalid JSON. Does not require canonical form, which old events may lack. */
 export function parseCanonicalJson(octets: Uint8Array): unknown {
   return JSON.parse(Buffer.from(octets.buffer, octets.byteOffset, octets.byteLength).toString('utf8'));

@@ -1,34 +1,24 @@
 /**
  * The limit on seats (users who sign or decrypt with the gateway) agreed with the vendor or with whoever pays for the gateway.
  * It only causes warnings: no message is dropped, delayed or bounced because of it, and no user is denied a seat.
- *
- * Stream `seats`.
  */
-import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
-
-export const SEATS_STREAM = 'seats';
+import { z } from 'zod';
+import { defineSetting } from '#domain/kernel/setting.ts';
 
 const LIMIT_MAX = 10_000_000;
 const WARNING_SHARE = 0.9;
 
-export type ChooseSeatLimit = Timed<{
-  type: 'ChooseSeatLimit';
-  /** Null for no limit. */
-  limit: number | null;
-}>;
-export type SeatLimitChosen = Timed<{ type: 'SeatLimitChosen'; limit: number | null }>;
-
-/** The state is the limit. */
-export const seatsDecider: Decider<ChooseSeatLimit, SeatLimitChosen, number | null, 'malformed'> = {
-  zero: null,
-  decide({ limit, at }, before) {
-    if (limit !== null && !(Number.isInteger(limit) && limit >= 1 && limit <= LIMIT_MAX))
-      return refuse('malformed');
-    return limit === before ? accept() : accept({ type: 'SeatLimitChosen', limit, at });
-  },
-  evolve: (_, { limit }) => limit,
-  schemas: { SeatLimitChosen: 1 },
-};
+/** Null for no limit. */
+export const seatLimitSetting = defineSetting({
+  name: 'seatLimit',
+  stream: 'seats',
+  event: 'SeatLimitChosen',
+  field: 'limit',
+  schema: z.number().int().min(1).nullable(),
+  initial: null,
+  refusal: (limit) => (limit !== null && limit > LIMIT_MAX ? 'malformed' : null),
+  admin: { change: { name: 'directory.limitSeats', access: 'people' }, audit: 'row' },
+});
 
 export interface Seats {
   /** The number of users who hold a seat. */

@@ -5,10 +5,11 @@
  * Stream `policy/checkpoint-stamps` holds the interval. Stream `checkpoint-stamps` holds the stamps, which every export
  * includes.
  */
+import { z } from 'zod';
 import type { Base64Url } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, type Instant } from '#domain/kernel/decider.ts';
+import { defineSetting } from '#domain/kernel/setting.ts';
 
-export const STAMP_POLICY_STREAM = 'policy/checkpoint-stamps';
 export const STAMPS_STREAM = 'checkpoint-stamps';
 
 /** A head of the log: decimal position, hex hash. */
@@ -21,24 +22,18 @@ export interface StampedHead {
 export const stampedText = (clusterId: string, { position, hash }: StampedHead): string =>
   `sealgate stamp 1\n${clusterId}\n${position}\n${hash}\n`;
 
-interface StampsChoice {
-  /** Null disables time stamps. */
-  readonly everyMinutes: number | null;
-  readonly at: Instant;
-}
-export type CheckpointStampsChosen = { readonly type: 'CheckpointStampsChosen' } & StampsChoice;
+const EVERY_MINUTES_MAX = 7 * 24 * 60;
 
-export const stampPolicyDecider: Decider<
-  { readonly type: 'ChooseCheckpointStamps' } & StampsChoice,
-  CheckpointStampsChosen,
-  number | null
-> = {
-  zero: null,
-  decide: ({ everyMinutes, at }, before) =>
-    everyMinutes === before ? accept() : accept({ type: 'CheckpointStampsChosen', everyMinutes, at }),
-  evolve: (_, { everyMinutes }) => everyMinutes,
-  schemas: { CheckpointStampsChosen: 1 },
-};
+/** The minutes between time stamps. Null disables them. */
+export const stampIntervalSetting = defineSetting({
+  name: 'checkpointStamps',
+  stream: 'policy/checkpoint-stamps',
+  event: 'CheckpointStampsChosen',
+  field: 'everyMinutes',
+  schema: z.number().int().min(1).max(EVERY_MINUTES_MAX).nullable(),
+  initial: null,
+  admin: { change: { name: 'checkpointStamps.choose', access: 'trust', needsReason: true }, audit: 'row' },
+});
 
 interface Stamp extends StampedHead {
   /** TimeStampToken, DER. */

@@ -3,6 +3,7 @@
  *
  * Each is replaced as a whole, so that no message is ever checked against a partial change.
  */
+import { isSameJson } from '#domain/kernel/canonical-json.ts';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { ConnectionRule } from './connection-rule.ts';
 import type { ReceiveLimits } from './receive-limits.ts';
@@ -43,10 +44,10 @@ export const connectionPolicyDecider: Decider<
   decide(command, policy) {
     if (command.type === 'SetReceiveLimits') {
       const { limits, at } = command;
-      return isSame(limits, policy.limits) ? accept() : accept({ type: 'ReceiveLimitsSet', limits, at });
+      return isSameJson(limits, policy.limits) ? accept() : accept({ type: 'ReceiveLimitsSet', limits, at });
     }
     const { rules, version, at } = command;
-    if (isSame(rules, policy.rules)) return accept();
+    if (isSameJson(rules, policy.rules)) return accept();
     return version === policy.version
       ? accept({ type: 'ConnectionRulesSet', rules, at })
       : refuse('list-changed');
@@ -58,14 +59,3 @@ export const connectionPolicyDecider: Decider<
       : { ...policy, rules: event.rules, version: policy.version + 1 };
   },
 };
-
-/** Ignores key order, because events are read back from the event log with sorted keys. */
-function isSame(a: unknown, b: unknown): boolean {
-  const sorted = (value: unknown): string =>
-    JSON.stringify(value, (_name, part: unknown) =>
-      typeof part === 'object' && part !== null && !Array.isArray(part)
-        ? Object.fromEntries(Object.entries(part).sort(([x], [y]) => (x < y ? -1 : 1)))
-        : part,
-    );
-  return sorted(a) === sorted(b);
-}

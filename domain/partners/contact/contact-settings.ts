@@ -1,14 +1,13 @@
 /**
  * How external users may write first, and how much they may send: the mailboxes of the contact page, upload links and
- * the sending limits. Stream `contact/settings`, always replaced as a whole.
+ * the sending limits.
  */
 import { z } from 'zod';
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
-import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
+import { defineSetting } from '#domain/kernel/setting.ts';
 import { commandWord } from '#domain/partners/pdf/pdf-policy.ts';
 import { sendingLimitsSchema, UNSET_SENDING_LIMITS } from './sending-limits.ts';
 
-export const CONTACT_SETTINGS_STREAM = 'contact/settings';
 export const UPLOAD_DAYS_MAX = 365;
 
 const mailboxSchema = z.strictObject({
@@ -38,22 +37,25 @@ export const contactSettingsSchema = z.strictObject({
 export type ContactSettings = z.infer<typeof contactSettingsSchema>;
 export type ContactMailbox = z.infer<typeof mailboxSchema>;
 
-export const contactSettingsDecider: Decider<
-  Timed<{ type: 'SetContactSettings'; settings: ContactSettings }>,
-  Timed<{ type: 'ContactSettingsSet'; settings: ContactSettings }>,
-  ContactSettings,
-  'malformed' | 'two-of-one-name'
-> = {
-  zero: contactSettingsSchema.parse(UNSET_SENDING_LIMITS),
-  schemas: { ContactSettingsSet: 1 },
-  decide({ settings, at }, before) {
-    const parsed = contactSettingsSchema.safeParse(settings);
-    if (!parsed.success) return refuse('malformed');
-    const { mailboxes } = parsed.data;
+export const contactSetting = defineSetting({
+  name: 'contact',
+  stream: 'contact/settings',
+  event: 'ContactSettingsSet',
+  field: 'settings',
+  schema: contactSettingsSchema,
+  initial: contactSettingsSchema.parse(UNSET_SENDING_LIMITS),
+  refusal({ mailboxes }) {
     const labels = mailboxes.map(({ address, label }) => `${domainOf(addressKey(address))} ${label}`);
-    if (new Set(labels).size < labels.length) return refuse('two-of-one-name');
-    if (JSON.stringify(parsed.data) === JSON.stringify(before)) return accept();
-    return accept({ type: 'ContactSettingsSet', settings: parsed.data, at });
+    return new Set(labels).size < labels.length ? 'two-of-one-name' : null;
   },
-  evolve: (_before, event) => contactSettingsSchema.parse(event.settings),
-};
+  restore: (stored) => contactSettingsSchema.parse(stored),
+  admin: {
+    change: {
+      name: 'contact.setSettings',
+      access: 'rules',
+      exposes: 'change-password-delivery',
+      harmless: ['uploadDays', ...Object.keys(sendingLimitsSchema.shape)],
+    },
+    audit: 'own-section',
+  },
+});

@@ -1,10 +1,6 @@
-/**
- * The PDF mail policy: how passwords are generated and passed on, and what is left unencrypted.
- *
- * Stream `pdf/policy`, always replaced as a whole. DEFAULT_PDF_POLICY applies until it is set.
- */
+/** The PDF mail policy: how passwords are generated and passed on, and what is left unencrypted. */
 import { z } from 'zod';
-import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
+import { defineSetting } from '#domain/kernel/setting.ts';
 import {
   generatedLength,
   PASSWORD_BITS_MAX,
@@ -12,8 +8,6 @@ import {
   PASSWORD_FORMS,
   passwordBytesMax,
 } from './password-form.ts';
-
-export const PDF_POLICY_STREAM = 'pdf/policy';
 
 /** The name of a subject command, written in braces. */
 export const commandWord = z.string().regex(/^[a-z][a-z0-9-]{1,30}$/, 'a lower-case word');
@@ -91,15 +85,17 @@ export const withoutUnusedSettings = ({ readOnline, singleSignIn, ...others }: P
 
 export const DEFAULT_PDF_POLICY: PdfPolicy = pdfPolicySchema.parse({});
 
-export type PdfPolicyCommand = Timed<{
-  type: 'SetPdfPolicy';
-  policy: PdfPolicy;
+interface PolicyFacts {
   /** Partners can choose a password in webmail, so no portal is needed. */
-  hasWebmail?: boolean;
-}>;
-export type PdfPolicyEvent = Timed<{ type: 'PdfPolicySet'; policy: PdfPolicy }>;
-export type PdfPolicyRefusal =
-  'malformed' | 'registration-needs-portal' | 'messenger-needs-address' | 'too-many-bits-for-aes-128';
+  readonly hasWebmail?: boolean;
+}
+
+function findRefusal(policy: PdfPolicy, { hasWebmail }: PolicyFacts) {
+  if (policy.selfRegistration && policy.portalUrl === null && !hasWebmail) return 'registration-needs-portal';
+  if (policy.delivery === 'messenger' && policy.messengerUrl === null) return 'messenger-needs-address';
+  const { form, bits, encryption } = policy;
+  return generatedLength(form, bits) > passwordBytesMax(encryption) ? 'too-many-bits-for-aes-128' : null;
+}
 
 /** The schema versions that introduced numeric passwords and `readOnline`. */
 const DIGITS = 2;
@@ -107,31 +103,30 @@ const READ_ONLINE = 3;
 /** The schema version of log format 4. */
 const CURRENT = 4;
 
-const needsCurrent = (policy: PdfPolicy): boolean =>
-  policy.delivery === 'sms' || policy.singleSignIn === true;
+/** A policy without the newer settings can still be set during a rolling upgrade. */
+function oldestVersion({ delivery, singleSignIn, readOnline }: PdfPolicy): number {
+  if (delivery === 'sms' || singleSignIn === true) return CURRENT;
+  return readOnline === undefined ? DIGITS : READ_ONLINE;
+}
 
-export const pdfPolicyDecider: Decider<PdfPolicyCommand, PdfPolicyEvent, PdfPolicy, PdfPolicyRefusal> = {
-  zero: DEFAULT_PDF_POLICY,
-  schemas: { PdfPolicySet: CURRENT },
-  // A policy without `readOnline` can still be set during a rolling upgrade.
-  schemaOf: ({ policy }) =>
-    needsCurrent(policy) ? CURRENT : policy.readOnline === undefined ? DIGITS : READ_ONLINE,
-
-  decide(command, before) {
-    const parsed = pdfPolicySchema.safeParse(command.policy);
-    if (!parsed.success) return refuse('malformed');
-    const policy = withoutUnusedSettings(parsed.data);
-    if (policy.selfRegistration && policy.portalUrl === null && !command.hasWebmail)
-      return refuse('registration-needs-portal');
-    if (policy.delivery === 'messenger' && policy.messengerUrl === null)
-      return refuse('messenger-needs-address');
-    const { form, bits, encryption } = policy;
-    if (generatedLength(form, bits) > passwordBytesMax(encryption))
-      return refuse('too-many-bits-for-aes-128');
-    if (JSON.stringify(policy) === JSON.stringify(before)) return accept();
-    return accept({ type: 'PdfPolicySet', policy, at: command.at });
+export const pdfPolicySetting = defineSetting({
+  name: 'pdfPolicy',
+  stream: 'pdf/policy',
+  event: 'PdfPolicySet',
+  field: 'policy',
+  schema: pdfPolicySchema,
+  initial: DEFAULT_PDF_POLICY,
+  normalise: withoutUnusedSettings,
+  refusal: findRefusal,
+  restore: (stored) => pdfPolicySchema.parse(stored),
+  versions: { newest: CURRENT, oldestFor: oldestVersion },
+  admin: {
+    change: {
+      name: 'pdf.setPolicy',
+      access: 'rules',
+      exposes: 'change-password-delivery',
+      harmless: ['expiresAfterDays', 'registration', 'replyExpiresAfterDays', 'attachOriginal'],
+    },
+    audit: 'own-section',
   },
-
-  // Parsing fills in defaults for fields that were added after the event was written.
-  evolve: (_before, event) => pdfPolicySchema.parse(event.policy),
-};
+});

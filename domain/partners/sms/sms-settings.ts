@@ -1,9 +1,7 @@
-/** The SMS provider, and the limits on what is sent through it. Stream `policy/sms`, always replaced as a whole. */
+/** The SMS provider, and the limits on what is sent through it. */
 
 import { z } from 'zod';
-import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
-
-export const SMS_SETTINGS_STREAM = 'policy/sms';
+import { defineSetting } from '#domain/kernel/setting.ts';
 
 const countryCode = z.string().regex(/^[1-9]\d{0,2}$/, 'a country code without the plus sign, such as 41');
 
@@ -98,29 +96,30 @@ export function keepsSecret(before: SmsProvider | null, after: SmsProvider | nul
   return hostOf(before) === hostOf(after);
 }
 
-type SmsRefusal = 'malformed' | 'sms-placeholder-missing' | 'sms-secret-missing';
+const REQUIRED_PLACEHOLDERS = [/\{(?:number|digits)\}/, /\{text\}/];
 
-export const smsSettingsDecider: Decider<
-  Timed<{ type: 'SetSmsSettings' } & SmsConfiguration>,
-  Timed<{ type: 'SmsSettingsSet' } & SmsConfiguration>,
-  SmsConfiguration,
-  SmsRefusal
-> = {
-  zero: { settings: smsSettingsSchema.parse({}), secret: null },
-  schemas: { SmsSettingsSet: 1 },
+const smsConfigurationSchema: z.ZodType<SmsConfiguration> = z.object({
+  settings: smsSettingsSchema,
+  secret: z.string().nullable(),
+});
 
-  decide(command, before) {
-    const { data: settings } = smsSettingsSchema.safeParse(command.settings);
-    if (!settings) return refuse('malformed');
-    const { provider } = settings;
-    if (provider && ![/\{(?:number|digits)\}/, /\{text\}/].every((one) => one.test(templatesOf(provider))))
-      return refuse('sms-placeholder-missing');
-    const isSecretUsed = provider !== null && needsSecret(provider);
-    if (isSecretUsed && command.secret === null) return refuse('sms-secret-missing');
-    const after = { settings, secret: isSecretUsed ? command.secret : null };
-    if (JSON.stringify(after) === JSON.stringify(before)) return accept();
-    return accept({ type: 'SmsSettingsSet', ...after, at: command.at });
+export const smsSetting = defineSetting({
+  name: 'sms',
+  stream: 'policy/sms',
+  event: 'SmsSettingsSet',
+  field: null,
+  schema: smsConfigurationSchema,
+  initial: { settings: smsSettingsSchema.parse({}), secret: null },
+  normalise: ({ settings, secret }) => ({
+    settings,
+    secret: settings.provider && needsSecret(settings.provider) ? secret : null,
+  }),
+  refusal({ settings: { provider }, secret }) {
+    if (provider === null) return null;
+    if (!REQUIRED_PLACEHOLDERS.every((placeholder) => placeholder.test(templatesOf(provider))))
+      return 'sms-placeholder-missing';
+    return needsSecret(provider) && secret === null ? 'sms-secret-missing' : null;
   },
-
-  evolve: (_, { settings, secret }) => ({ settings: smsSettingsSchema.parse(settings), secret }),
-};
+  restore: (stored) => smsConfigurationSchema.parse(stored),
+  admin: { audit: 'own-section' },
+});

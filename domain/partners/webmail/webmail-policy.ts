@@ -1,12 +1,10 @@
 /**
  * The webmail policy: URL, retention and notifications. Partners are the external users who read mail there. Passwords follow
- * the PDF mail policy. Stream `webmail/policy`, always replaced as a whole.
+ * the PDF mail policy.
  */
 import { z } from 'zod';
-import { accept, type Decider, type Decision, refuse, type Timed } from '#domain/kernel/decider.ts';
+import { defineSetting } from '#domain/kernel/setting.ts';
 import { commandWord } from '#domain/partners/pdf/pdf-policy.ts';
-
-export const WEBMAIL_POLICY_STREAM = 'webmail/policy';
 
 export const webmailPolicySchema = z.strictObject({
   /** Where partners sign in; null disables webmail delivery. Plain HTTP is allowed only on loopback, for testing. */
@@ -44,9 +42,6 @@ export type WebmailPolicy = z.infer<typeof webmailPolicySchema>;
 
 export const DEFAULT_WEBMAIL_POLICY: WebmailPolicy = webmailPolicySchema.parse({});
 
-export type WebmailPolicyCommand = Timed<{ type: 'SetWebmailPolicy'; policy: WebmailPolicy }>;
-export type WebmailPolicyEvent = Timed<{ type: 'WebmailPolicySet'; policy: Partial<WebmailPolicy> }>;
-
 /** Earlier releases reject these fields, so an event has them only if they differ from their defaults. */
 const SCHEMA_2_FIELDS: readonly string[] = [
   'senderControl',
@@ -61,21 +56,39 @@ const recorded = (policy: WebmailPolicy): Partial<WebmailPolicy> =>
     ),
   );
 
-export const webmailPolicyDecider: Decider<
-  WebmailPolicyCommand,
-  WebmailPolicyEvent,
-  WebmailPolicy,
-  'malformed'
-> = {
-  zero: DEFAULT_WEBMAIL_POLICY,
-  decide(command, before): Decision<WebmailPolicyEvent, 'malformed'> {
-    const parsed = webmailPolicySchema.safeParse(command.policy);
-    if (!parsed.success) return refuse('malformed');
-    if (JSON.stringify(parsed.data) === JSON.stringify(before)) return accept();
-    return accept({ type: 'WebmailPolicySet', policy: recorded(parsed.data), at: command.at });
+export const webmailPolicySetting = defineSetting({
+  name: 'webmailPolicy',
+  stream: 'webmail/policy',
+  event: 'WebmailPolicySet',
+  field: 'policy',
+  schema: webmailPolicySchema,
+  initial: DEFAULT_WEBMAIL_POLICY,
+  store: recorded,
+  restore: (stored) => webmailPolicySchema.parse(stored),
+  versions: {
+    newest: 2,
+    oldestFor: (policy) => (SCHEMA_2_FIELDS.some((name) => name in recorded(policy)) ? 2 : 1),
   },
-  // Parsing fills in defaults for fields that were added after the event was written.
-  evolve: (_before, event) => webmailPolicySchema.parse(event.policy),
-  schemas: { WebmailPolicySet: 2 },
-  schemaOf: ({ policy }) => (SCHEMA_2_FIELDS.some((name) => name in policy) ? 2 : 1),
-};
+  admin: {
+    change: {
+      name: 'webmail.setPolicy',
+      access: 'rules',
+      // A client that does not know a setting leaves it unchanged.
+      input: webmailPolicySchema.extend({
+        senderControl: z.boolean().optional(),
+        shortPasswords: z.boolean().optional(),
+      }),
+      exposes: 'change-password-delivery',
+      harmless: [
+        'look',
+        'keepDays',
+        'announceEveryMinutes',
+        'readReceipts',
+        'senderControl',
+        'filesMax',
+        'attachmentsMbMax',
+      ],
+    },
+    audit: 'own-section',
+  },
+});

@@ -4,7 +4,9 @@
  *
  * Stream `owner-notice`.
  */
+import { z } from 'zod';
 import { accept, type Decider, type Instant, type Timed } from '#domain/kernel/decider.ts';
+import { defineSetting } from '#domain/kernel/setting.ts';
 
 export const OWNER_NOTICE_STREAM = 'owner-notice';
 
@@ -22,9 +24,28 @@ export interface OwnerItem {
   readonly days: number;
 }
 
-export type OwnerNoticeCommand = Timed<
-  { type: 'ChooseOwnerNotices'; wanted: boolean } | { type: 'TellOwners'; things: readonly OwnerItem[] }
->;
+export const ownerNoticesSetting = defineSetting({
+  name: 'ownerNotices',
+  stream: OWNER_NOTICE_STREAM,
+  event: 'OwnerNoticesChosen',
+  field: 'wanted',
+  schema: z.boolean(),
+  initial: true,
+  otherEvents: { OwnersTold: 1 },
+  admin: {
+    read: {
+      name: 'certificates.ownerNotices',
+      access: 'certificates',
+      roles: ['user-operator', 'ca-operator'],
+      alsoIn: ['trust'],
+    },
+    change: { name: 'certificates.chooseOwnerNotices', access: 'certificates' },
+    page: 'expiring',
+    audit: 'row',
+  },
+});
+
+export type OwnerNoticeCommand = Timed<{ type: 'TellOwners'; things: readonly OwnerItem[] }>;
 
 export type OwnerNoticeEvent = Timed<
   { type: 'OwnerNoticesChosen'; wanted: boolean } | { type: 'OwnersTold'; things: readonly OwnerItem[] }
@@ -39,15 +60,11 @@ export interface OwnerNotices {
 const nameOf = ({ owner, thing, days }: OwnerItem): string => `${owner} ${thing} ${days}`;
 
 export const ownerNoticeDecider: Decider<OwnerNoticeCommand, OwnerNoticeEvent, OwnerNotices> = {
-  zero: { wanted: true, notified: new Set() },
+  zero: { wanted: ownerNoticesSetting.zero, notified: new Set() },
   schemas: { OwnerNoticesChosen: 1, OwnersTold: 1 }, // legacy name
 
   decide(command, { wanted, notified }) {
     const { at } = command;
-    if (command.type === 'ChooseOwnerNotices') {
-      if (command.wanted === wanted) return accept();
-      return accept({ type: 'OwnerNoticesChosen', wanted: command.wanted, at });
-    }
     const fresh = wanted ? command.things.filter((item) => !notified.has(nameOf(item))) : [];
     return fresh.length === 0
       ? accept()

@@ -4,10 +4,9 @@
  *
  * One stream for all gateways. A key's "residence" is where it is stored. The policy does not move existing keys.
  */
-import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
+import { z } from 'zod';
+import { defineSetting } from '#domain/kernel/setting.ts';
 import type { KeyFacts } from './key-record.ts';
-
-export const KEY_RESIDENCE_STREAM = 'key-residence';
 
 export const HSM_OPENPGP_ALGORITHMS = ['rsa3072', 'rsa4096', 'nistp256', 'nistp384', 'curve25519'] as const;
 export type HsmOpenPgpAlgorithm = (typeof HSM_OPENPGP_ALGORITHMS)[number];
@@ -25,27 +24,24 @@ export interface KeyResidence {
   readonly openpgp?: HsmOpenPgpAlgorithm;
 }
 
-const ALL_IN_LOG: KeyResidence = { authorities: false, signing: false, decryption: false, dkim: false };
+const keyStorageSchema: z.ZodType<KeyResidence> = z.object({
+  authorities: z.boolean(),
+  signing: z.boolean(),
+  decryption: z.boolean(),
+  dkim: z.boolean(),
+  openpgp: z.enum(HSM_OPENPGP_ALGORITHMS).exactOptional(),
+});
 
-export type ChooseKeyResidence = Timed<{ type: 'ChooseKeyResidence' } & KeyResidence>;
-
-export type KeyResidenceChosen = Timed<{ type: 'KeyResidenceChosen' } & KeyResidence>;
-
-export const keyResidenceDecider: Decider<ChooseKeyResidence, KeyResidenceChosen, KeyResidence> = {
-  zero: ALL_IN_LOG,
-  decide(command, before) {
-    const chosen = choiceOf(command);
-    if (JSON.stringify(chosen) === JSON.stringify(choiceOf(before))) return accept();
-    return accept({ type: 'KeyResidenceChosen', ...chosen, at: command.at });
-  },
-  evolve: (_, event) => choiceOf(event),
-  schemas: { KeyResidenceChosen: 2 },
-  schemaOf: (event) => (event.openpgp ? 2 : 1),
-};
-
-function choiceOf({ authorities, signing, decryption, dkim, openpgp }: KeyResidence): KeyResidence {
-  return { authorities, signing, decryption, dkim, ...(openpgp && { openpgp }) };
-}
+export const keyStorageSetting = defineSetting({
+  name: 'keyStorage',
+  stream: 'key-residence',
+  event: 'KeyResidenceChosen',
+  field: null,
+  schema: keyStorageSchema,
+  initial: { authorities: false, signing: false, decryption: false, dkim: false },
+  versions: { newest: 2, oldestFor: ({ openpgp }) => (openpgp ? 2 : 1) },
+  admin: { audit: 'row' },
+});
 
 export const HSM_KEY_KINDS = ['authorities', 'signing', 'decryption', 'dkim', 'openpgp'] as const;
 export type HsmKeyKind = (typeof HSM_KEY_KINDS)[number];

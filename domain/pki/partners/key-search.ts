@@ -7,9 +7,7 @@
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
 import { compilePatterns } from '#domain/formats/patterns/pattern.ts';
-import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
-
-export const KEY_SEARCH_STREAM = 'key-search';
+import { defineSetting } from '#domain/kernel/setting.ts';
 
 /** The name of the built-in source, which no configured source may have. */
 export const DISCOVERY_SOURCE = 'domain key discovery';
@@ -90,27 +88,20 @@ export type KeySearch = z.infer<typeof keySearchSchema>;
 
 export const DEFAULT_KEY_SEARCH: KeySearch = keySearchSchema.parse({});
 
-export type SetKeySearch = Timed<{ type: 'SetKeySearch'; search: KeySearch }>;
-export type KeySearchSet = Timed<{ type: 'KeySearchSet'; search: KeySearch }>;
-export type KeySearchRefusal = 'malformed' | 'two-of-one-name';
-
-export const keySearchDecider: Decider<SetKeySearch, KeySearchSet, KeySearch, KeySearchRefusal> = {
-  zero: DEFAULT_KEY_SEARCH,
-  schemas: { KeySearchSet: 1 },
-
-  decide(command, before) {
-    const parsed = keySearchSchema.safeParse(command.search);
-    if (!parsed.success) return refuse('malformed');
-    const search = parsed.data;
-    const names = [DISCOVERY_SOURCE, ...search.sources.map(({ name }) => name.toLowerCase())];
-    if (new Set(names).size < names.length) return refuse('two-of-one-name');
-    if (JSON.stringify(search) === JSON.stringify(before)) return accept();
-    return accept({ type: 'KeySearchSet', search, at: command.at });
+export const keySearchSetting = defineSetting({
+  name: 'keyServers',
+  stream: 'key-search',
+  event: 'KeySearchSet',
+  field: 'search',
+  schema: keySearchSchema,
+  initial: DEFAULT_KEY_SEARCH,
+  refusal({ sources }) {
+    const names = [DISCOVERY_SOURCE, ...sources.map(({ name }) => name.toLowerCase())];
+    return new Set(names).size < names.length ? 'two-of-one-name' : null;
   },
-
-  // Parsing fills in defaults for fields added since the event was recorded.
-  evolve: (_before, event) => keySearchSchema.parse(event.search),
-};
+  restore: (stored) => keySearchSchema.parse(stored),
+  admin: { audit: 'own-section' },
+});
 
 /** The key technologies that each kind of source can provide. */
 const TECHNOLOGIES: Readonly<Record<KeySource['kind'], readonly ('smime' | 'openpgp')[]>> = {

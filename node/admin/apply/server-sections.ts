@@ -10,11 +10,11 @@ import { z } from 'zod';
 import {
   keepsSecret,
   needsSecret,
-  smsSettingsDecider,
+  smsSetting,
   smsSettingsSchema,
 } from '#domain/partners/sms/sms-settings.ts';
 import { timeStampDecider } from '#domain/pki/certificates/time-stamp-servers.ts';
-import { type KeySearch, keySearchDecider, keySearchSchema } from '#domain/pki/partners/key-search.ts';
+import { type KeySearch, keySearchSchema, keySearchSetting } from '#domain/pki/partners/key-search.ts';
 import type { Api } from '#node/admin/client/api.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
@@ -70,7 +70,7 @@ export const keyServersSection: Section = {
     const lines = desired ? diff(current, desired) : [];
     if (!desired || lines.length === 0) return [];
     rejectLostEntries(context, [...path, 'sources'], current.sources, desired.sources);
-    const decision = keySearchDecider.decide({ type: 'SetKeySearch', search: desired, at: 0 }, current);
+    const decision = keySearchSetting.decide({ value: desired, at: 0 }, current);
     if (decision.kind === 'refused') context.problem([...path, 'sources'], refusal(decision.refusal).message);
     const sources = desired.sources.map((source, index) => {
       if (source.kind !== 'ldap' || source.user === null) return source;
@@ -104,10 +104,7 @@ export const smsSection: Section = {
     if (!settings || lines.length === 0) return [];
     const { provider } = settings;
     context.planned.hasSmsProvider = Boolean(provider);
-    const decision = smsSettingsDecider.decide(
-      { type: 'SetSmsSettings', settings, secret: '', at: 0 },
-      smsSettingsDecider.zero,
-    );
+    const decision = smsSetting.decide({ value: { settings, secret: '' }, at: 0 }, smsSetting.zero);
     if (decision.kind === 'refused')
       context.problem([...path, 'provider'], refusal(decision.refusal).message);
     const isStored = hasSecret && keepsSecret(current.provider, provider) && passwordFile === undefined;

@@ -1,17 +1,22 @@
 /** The plain settings in the `sealgate apply` file: one value for the gateway, or one for each mail domain. */
 
 import { z } from 'zod';
+import { LOG_SETTINGS, previewSetting } from '#domain/admin/settings/log-settings.ts';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
+import { type DeclaredSetting, toFields } from '#domain/kernel/setting.ts';
+import { contactSetting } from '#domain/partners/contact/contact-settings.ts';
 import {
   ALL_DOMAINS,
   type NoticeTemplate,
   noticeProblems,
 } from '#domain/partners/notices/notice-template.ts';
-import { pdfPolicyDecider, pdfPolicySchema, withoutUnusedSettings } from '#domain/partners/pdf/pdf-policy.ts';
+import { pdfPolicySchema, pdfPolicySetting, withoutUnusedSettings } from '#domain/partners/pdf/pdf-policy.ts';
 import { templateSchema, withoutEmptyFields } from '#domain/partners/pdf/template-record.ts';
-import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
-import { discoverySettingsSchema } from '#domain/pki/discovery/discovery-settings.ts';
+import { webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
+import { ownerNoticesSetting } from '#domain/pki/certificates/owner-notice.ts';
+import { discoverySetting } from '#domain/pki/discovery/discovery-settings.ts';
 import { EVERY_DOMAIN } from '#domain/pki/partners/first-use.ts';
+import { seatLimitSetting } from '#domain/users/seats.ts';
 import type { Api, Input } from '#node/admin/client/api.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { isOrganizationIdentifier } from '#node/formats/crypto/x509/subject-profile.ts';
@@ -54,6 +59,33 @@ function setting<Value>({ name, schema, current, check, set }: Setting<Value>): 
   };
 }
 
+interface UntypedProcedure {
+  query(): Promise<Readonly<Record<string, unknown>>>;
+  mutate(input: object): Promise<unknown>;
+}
+
+/** The client's types cannot follow a name that comes from a declaration. */
+function procedure(api: Api, declared: { readonly name: string } | undefined): UntypedProcedure {
+  const [topic = '', name = ''] = declared?.name.split('.') ?? [];
+  const found = (api as unknown as Record<string, Record<string, UntypedProcedure>>)[topic]?.[name];
+  if (!declared || !found) throw new Error('the setting does not declare this procedure');
+  return found;
+}
+
+/** The section of a setting in the event log. `own` supplies what its declaration does not. */
+function declaredSetting<Value>(
+  { name, field, schema, admin }: DeclaredSetting<Value>,
+  own: Partial<Setting<NoInfer<Value>>> = {},
+): Section {
+  return setting<Value>({
+    name,
+    schema,
+    current: async (api) => schema.parse((await procedure(api, admin.read).query())[field ?? '']),
+    set: (api, value, reason) => procedure(api, admin.change).mutate({ ...toFields(field, value), reason }),
+    ...own,
+  });
+}
+
 interface DomainSetting<Value> extends Pick<Setting<Value>, 'name' | 'schema' | 'check'> {
   set(api: Api, domain: string, value: Value, reason: string): Promise<unknown>;
   remove(api: Api, domain: string, reason: string): Promise<unknown>;
@@ -88,47 +120,37 @@ function domainSetting<Value>({ name, schema, set, remove, current, check }: Dom
   };
 }
 
-const domainKeyDiscovery = setting({
-  name: 'domainKeyDiscovery',
-  schema: discoverySettingsSchema,
+const domainKeyDiscovery = declaredSetting(discoverySetting, {
   current: async (api) => (await api.discovery.state.query()).settings,
-  set: (api, settings, reason) => api.discovery.configure.mutate({ settings, reason }),
 });
 
-const webmailPolicy = setting({
-  name: 'webmailPolicy',
-  schema: webmailPolicySchema,
+const webmailPolicy = declaredSetting(webmailPolicySetting, {
   current: (api) => api.webmail.policy.query(),
   check({ url }, { planned }) {
     planned.webmailUrl = url;
   },
-  set: (api, policy, reason) => api.webmail.setPolicy.mutate({ policy, reason }),
 });
 
-const pdfPolicy = setting({
-  name: 'pdfPolicy',
+const pdfPolicy = declaredSetting(pdfPolicySetting, {
   schema: pdfPolicySchema.transform(withoutUnusedSettings),
   current: async (api) => (await api.pdf.policy.query()).policy,
   check(policy, context, path) {
     context.planned.pdf = policy;
     const hasWebmail = context.planned.webmailUrl !== null;
-    const command = { type: 'SetPdfPolicy', policy, hasWebmail, at: 0 } as const;
-    const decision = pdfPolicyDecider.decide(command, pdfPolicyDecider.zero);
+    const command = { value: policy, hasWebmail, at: 0 };
+    const decision = pdfPolicySetting.decide(command, pdfPolicySetting.zero);
     if (decision.kind === 'refused') context.problem(path, refusal(decision.refusal).message);
   },
   set: (api, policy, reason) =>
     api.pdf.setPolicy.mutate({ policy: { singleSignIn: false, ...policy }, reason }),
 });
 
-const contact = setting({
-  name: 'contact',
-  schema: inputSchema('contact.setSettings', 'settings'),
+const contact = declaredSetting(contactSetting, {
   current: async (api) => (await api.contact.settings.query()).settings,
   check({ mailboxes = [] }, context, path) {
     for (const { address } of mailboxes)
       ownDomain(context, address.slice(address.lastIndexOf('@') + 1), [...path, 'mailboxes']);
   },
-  set: (api, settings, reason) => api.contact.setSettings.mutate({ settings, reason }),
 });
 
 const mailChecks = setting({
@@ -174,13 +196,6 @@ const heldDigest = setting({
     api.queue.setDigest.mutate({ settings, reason } as Input<'queue.setDigest'>),
 });
 
-const quarantinePreview = setting({
-  name: 'quarantinePreview',
-  schema: z.boolean(),
-  current: async (api) => (await api.queue.previewSettings.query()).enabled,
-  set: (api, enabled, reason) => api.queue.setPreview.mutate({ enabled, reason }),
-});
-
 const reportRecipients = setting({
   name: 'reportRecipients',
   schema: inputSchema('reports.setRecipients', 'to'),
@@ -189,13 +204,6 @@ const reportRecipients = setting({
     for (const address of to) ownDomain(context, address.slice(address.indexOf('@') + 1), path);
   },
   set: (api, to, reason) => api.reports.setRecipients.mutate({ to: [...to], reason }),
-});
-
-const ownerNotices = setting({
-  name: 'ownerNotices',
-  schema: z.boolean(),
-  current: async (api) => (await api.certificates.ownerNotices.query()).wanted,
-  set: (api, desired, reason) => api.certificates.chooseOwnerNotices.mutate({ wanted: desired, reason }),
 });
 
 const publicRoots = setting({
@@ -212,11 +220,8 @@ const publicRoots = setting({
   set: (api, settings, reason) => api.publicRoots.configure.mutate({ ...settings, reason }),
 });
 
-const seatLimit = setting({
-  name: 'seatLimit',
-  schema: inputSchema('directory.limitSeats', 'limit'),
+const seatLimit = declaredSetting(seatLimitSetting, {
   current: async (api) => (await api.directory.seats.query()).limit,
-  set: (api, limit, reason) => api.directory.limitSeats.mutate({ limit, reason }),
 });
 
 const certificateProfiles = domainSetting({
@@ -302,7 +307,7 @@ const trustOnFirstUse: Section = {
 };
 
 /** The webmail policy comes first, because the PDF policy may need its URL. */
-export const SETTING_SECTIONS: readonly Section[] = [
+const ORDERED_SECTIONS: readonly Section[] = [
   domainKeyDiscovery,
   webmailPolicy,
   pdfPolicy,
@@ -313,9 +318,17 @@ export const SETTING_SECTIONS: readonly Section[] = [
   publicRoots,
   mailChecks,
   heldDigest,
-  quarantinePreview,
+  declaredSetting(previewSetting),
   reportRecipients,
-  ownerNotices,
+  declaredSetting(ownerNoticesSetting),
   trustOnFirstUse,
   seatLimit,
+];
+
+const needsSection = ({ name, admin }: DeclaredSetting<unknown>): boolean =>
+  Boolean(admin.read && admin.change) && !ORDERED_SECTIONS.some((section) => section.name === name);
+
+export const SETTING_SECTIONS: readonly Section[] = [
+  ...ORDERED_SECTIONS,
+  ...LOG_SETTINGS.filter(needsSection).map((declared) => declaredSetting<unknown>(declared)),
 ];

@@ -48,6 +48,7 @@ import { clusterRouter } from '#node/admin/features/system/cluster/cluster-route
 import { drillRouter } from '#node/admin/features/system/drill/drill-router.ts';
 import { endpointsRouter } from '#node/admin/features/system/endpoints/endpoints-router.ts';
 import { systemRouter } from '#node/admin/features/system/host/system-router.ts';
+import { withSettingProcedures } from '#node/admin/features/system/log-settings/setting-procedures.ts';
 import { networkRouter } from '#node/admin/features/system/network/network-router.ts';
 import { serverCertificatesRouter } from '#node/admin/features/system/server-certificates/server-certificates-router.ts';
 import { serviceAddressRouter } from '#node/admin/features/system/service-address/address-router.ts';
@@ -65,7 +66,7 @@ import { router } from '#node/admin/server/api/trpc.ts';
 import { tokensRouter } from '#node/admin/server/rest/tokens-router.ts';
 import type {} from './services.ts'; // Declares `ctx.services` for programs that import only this file.
 
-export const adminRouter = router({
+const topics = {
   session: sessionRouter,
   signIn: signInRouter,
   status: statusRouter,
@@ -127,7 +128,9 @@ export const adminRouter = router({
   contact: contactRouter,
   mailbox: mailboxRouter,
   webmail: webmailRouter,
-});
+};
+
+export const adminRouter = router(withSettingProcedures(topics));
 
 export const ADMIN_PROCEDURES: readonly Procedure[] = listProcedures(adminRouter);
 export const ACCESS_RULES = new AccessRules(ADMIN_PROCEDURES);

@@ -89,6 +89,7 @@ import { failoverDrill } from '#node/admin/features/system/drill/drill-service.t
 import { endpointsService } from '#node/admin/features/system/endpoints/endpoints-service.ts';
 import { systemAlerts } from '#node/admin/features/system/host/local-host.ts';
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
+import { logSettingsService } from '#node/admin/features/system/log-settings/log-settings-service.ts';
 import {
   applianceDaemon,
   networkAlerts,
@@ -298,6 +299,7 @@ function featureServices(deps: ServerDeps, access: AccessRules, past: PastServic
     connectionRules: connectionRulesService(deps),
     signIn: signInService(withoutWaitingSessions(deps), operators),
     settings: settingsEntries,
+    logSettings: logSettingsService(deps),
     builtInWebmail: builtInWebmailService(deps, settingsEntries),
     serviceAddress: serviceAddressService(deps, settingsEntries),
     setup: setupService({

@@ -16,15 +16,10 @@ import {
   keyStream,
   subjectOf,
 } from '#domain/pki/keys/key-record.ts';
-import {
-  isMadeInHsm,
-  KEY_RESIDENCE_STREAM,
-  type KeyResidence,
-  keyResidenceDecider,
-} from '#domain/pki/keys/key-storage-policy.ts';
+import { isMadeInHsm, type KeyResidence, keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import { recordSecret } from '#domain/pki/keys/sealed-secret.ts';
 import type { KeyAlgorithm, KeysPort } from '#node/pki/keys/port.ts';
-import { type CommandMeta, loadState, toNewEvent } from '#node/storage/ledger/execute.ts';
+import { type CommandMeta, loadSetting, toNewEvent } from '#node/storage/ledger/execute.ts';
 import type { CaPorts } from './ca-ports.ts';
 
 export interface KeyToRecord {
@@ -40,7 +35,7 @@ export type KeyStorage = Pick<KeyFacts, 'secret' | 'resident' | 'hsmParts' | 'im
 const HSM_KEY_TYPES: ReadonlySet<KeyAlgorithm['type']> = new Set(['rsa', 'ec']);
 
 export const readKeyStoragePolicy = async ({ ledger }: Pick<CaPorts, 'ledger'>): Promise<KeyResidence> =>
-  await loadState(ledger, keyResidenceDecider, KEY_RESIDENCE_STREAM);
+  await loadSetting(ledger, keyStorageSetting);
 
 export async function generateKey(
   ports: Pick<CaPorts, 'keys' | 'ledger'>,

@@ -1,5 +1,6 @@
 /** Cluster settings of this gateway. They take effect only after `sealgate cluster init` or `join`. */
 import { z } from 'zod';
+import { editable } from './editable.ts';
 import { filePath, listenAddress, port, programPath } from './setting-schemas.ts';
 
 const hostAndPort = z.string().regex(/^[^\s/]+:\d{1,5}$/, 'host:port');
@@ -68,7 +69,12 @@ export const clusterSettings = z.strictObject({
   /** A gateway that is unreachable for this long may be taken over. */
   leaseTtlMs: z.number().int().min(1000).max(600_000).default(15_000),
   /** In a pair without a witness, the standby delivers the voter's messages once the voter has been silent this long. */
-  takeoverAfterMs: z.union([z.number().int().min(1000), z.literal('never')]).default('never'),
+  takeoverAfterMs: editable(z.union([z.number().int().min(1000), z.literal('never')]).default('never'), {
+    role: 'system',
+    harmless: true,
+  }),
   /** How long after its last contact with a majority a gateway still creates keys and passwords and accepts sign-in codes. */
-  offlineLimitMs: z.union([z.number().int().min(1000), z.literal('off')]).default('off'),
+  offlineLimitMs: editable(z.union([z.number().int().min(1000), z.literal('off')]).default('off'), {
+    role: 'system',
+  }),
 });

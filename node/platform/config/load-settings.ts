@@ -9,7 +9,7 @@ import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
-import { isShareable } from './editable-entries.ts';
+import { isShareable } from './declared-settings.ts';
 import { withoutIgnored } from './ignored-entries.ts';
 import { mergeShared, withCredentials } from './merge-shared.ts';
 import { findOpenRelay } from './never-inside.ts';

@@ -1,6 +1,7 @@
 /** Settings for log forwarding and alert timing. */
 import { z } from 'zod';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
+import { editable } from './editable.ts';
 import { filePath, nonNegative } from './setting-schemas.ts';
 import { syslogAddress } from './syslog-address.ts';
 
@@ -25,11 +26,14 @@ export const logSettings = z.strictObject({
 
 export const alertSettings = z.strictObject({
   /** Longer than a process or another gateway needs to restart. */
-  raiseAfterMs: nonNegative.default(2 * MINUTE_MS),
+  raiseAfterMs: editable(nonNegative.default(2 * MINUTE_MS), { role: 'system' }),
   /** A problem that recurs within this time continues the same alert. */
-  endAfterMs: nonNegative.default(5 * MINUTE_MS),
+  endAfterMs: editable(nonNegative.default(5 * MINUTE_MS), { role: 'system' }),
   /** 0 disables reminders. */
-  remindAfterMs: nonNegative.default(24 * 60 * MINUTE_MS),
+  remindAfterMs: editable(nonNegative.default(24 * 60 * MINUTE_MS), { role: 'system' }),
   /** The admin UI's URL. By default it is built from `hostname` and `web.port`. */
-  pageUrl: z.url({ protocol: /^https?$/, error: 'an address that begins with https://' }).optional(),
+  pageUrl: editable(
+    z.url({ protocol: /^https?$/, error: 'an address that begins with https://' }).optional(),
+    { role: 'system' },
+  ),
 });

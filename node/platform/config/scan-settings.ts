@@ -1,5 +1,6 @@
 /** `scan`: the virus scanners for the `scan` action. Scanners of the same type are fallbacks for each other. */
 import { z } from 'zod';
+import { editable } from './editable.ts';
 import { filePath, positive } from './setting-schemas.ts';
 import { parseHost } from './written-settings.ts';
 
@@ -76,10 +77,13 @@ const scanner = scannerFields.superRefine((row, context) => {
 
 export const scanSettings = z
   .strictObject({
-    scanners: z
-      .array(scanner)
-      .max(10)
-      .refine((rows) => new Set(rows.map(scannerName)).size === rows.length, 'a scanner is listed twice')
-      .default([]),
+    scanners: editable(
+      z
+        .array(scanner)
+        .max(10)
+        .refine((rows) => new Set(rows.map(scannerName)).size === rows.length, 'a scanner is listed twice')
+        .default([]),
+      { role: 'network', form: { name: 'scanners' } },
+    ),
   })
   .prefault({});

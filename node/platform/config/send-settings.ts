@@ -1,6 +1,7 @@
 /** `send` in `sealgate.yaml`: routes, retry schedules and delivery limits. */
 import { z } from 'zod';
 import { routeName } from '#domain/policy/route-name.ts';
+import { editable } from './editable.ts';
 import { filePath, port, positive } from './setting-schemas.ts';
 import { parseHost } from './written-settings.ts';
 
@@ -19,29 +20,42 @@ const CONSUMER_DOMAINS = `
 /** Outbound TLS settings. */
 const sendTlsSettings = {
   /** Honour other domains' MTA-STS policies (RFC 8461). */
-  mtaSts: z.boolean().default(true),
+  mtaSts: editable(z.boolean().default(true), { role: 'network' }),
   /**
    * The `host` or `host:port` of a trusted, DNSSEC-validating resolver, or `none` to disable DANE (RFC 7672). Defaults
    * to `fetch.resolver`.
    */
-  resolver: z
-    .string()
-    .refine((text) => parseHost(text) !== null, 'a host name or address, also with a port, or none')
-    .optional(),
+  resolver: editable(
+    z
+      .string()
+      .refine((text) => parseHost(text) !== null, 'a host name or address, also with a port, or none')
+      .optional(),
+    { role: 'network' },
+  ),
   /** The rules' `tls` method is never chosen for these recipients, which are written like the `domain` of a route. */
-  tlsExcludedDomains: z.array(z.string().min(1)).default(CONSUMER_DOMAINS),
+  tlsExcludedDomains: editable(z.array(z.string().min(1)).default(CONSUMER_DOMAINS), {
+    role: 'network',
+    form: { name: 'tlsMethod', syntax: 'domain' },
+  }),
   /** How long a message that is bound to the `tls` method waits for an unreachable server before it takes the next method. */
-  tlsFallbackAfterMs: positive.default(3_600_000),
+  tlsFallbackAfterMs: editable(positive.default(3_600_000), {
+    role: 'network',
+    harmless: true,
+    form: { name: 'tlsMethod', unit: 'minutes', max: 7200 },
+  }),
   /** Send the next method's email even to a server that fails the domain's DANE or MTA-STS policy. */
-  tlsFallbackIgnoresPolicy: z.boolean().default(false),
+  tlsFallbackIgnoresPolicy: editable(z.boolean().default(false), { role: 'network' }),
   /** Send TLS reports to other domains (RFC 8460). Off if absent. */
-  tlsReports: z
-    .strictObject({
-      /** The contact address, which is also the reports' sender. */
-      contact: z.email(),
-      organisation: z.string().min(1).max(200).optional(),
-    })
-    .optional(),
+  tlsReports: editable(
+    z
+      .strictObject({
+        /** The contact address, which is also the reports' sender. */
+        contact: z.email(),
+        organisation: z.string().min(1).max(200).optional(),
+      })
+      .optional(),
+    { role: 'network', harmless: true },
+  ),
 };
 
 /** Delays between attempts. The last one repeats until the message expires. */
@@ -111,27 +125,51 @@ const provider = z.strictObject({
 export const sendSettings = z
   .strictObject({
     /** The first matching route overrides DNS. */
-    routes: z.array(route).default([]),
+    routes: editable(z.array(route).default([]), { role: 'network', form: { name: 'routes' } }),
     /** This machine's passwords for shared routes. */
     credentials: z.array(credentials).optional(),
     /** Limits shared by all domains that these servers handle. */
-    providers: z.array(provider).default([]),
-    perDestinationMax: positive.default(20),
-    retryAfterMs: delays.default([60_000, 300_000, 900_000, 3_600_000]),
-    lifetimeMs: positive.default(5 * 86_400_000),
-    delayNoticeAfterMs: positive.default(4 * 3_600_000),
+    providers: editable(z.array(provider).default([]), { role: 'network', form: { name: 'providers' } }),
+    perDestinationMax: editable(positive.default(20), {
+      role: 'network',
+      harmless: true,
+      form: { name: 'delivery', max: 1000 },
+    }),
+    retryAfterMs: editable(delays.default([60_000, 300_000, 900_000, 3_600_000]), {
+      role: 'network',
+      harmless: true,
+      form: { name: 'delivery', unit: 'minutes', max: 1440 },
+    }),
+    lifetimeMs: editable(positive.default(5 * 86_400_000), {
+      role: 'network',
+      harmless: true,
+      form: { name: 'delivery', unit: 'hours', max: 720 },
+    }),
+    delayNoticeAfterMs: editable(positive.default(4 * 3_600_000), {
+      role: 'network',
+      harmless: true,
+      form: { name: 'delivery', unit: 'hours', min: 0.25, max: 720 },
+    }),
     /** A PEM file of CAs for routes with `tls: verified`, in addition to the built-in ones. */
     tlsCaFile: filePath.optional(),
     ...sendTlsSettings,
     /** The source address of outgoing IPv4 connections. By default the system chooses. */
-    bindAddress: z.ipv4().optional(),
+    bindAddress: editable(z.ipv4().optional(), { role: 'network', sharing: 'never' }),
     /** The same for IPv6. */
-    bindAddress6: z.ipv6().optional(),
+    bindAddress6: editable(z.ipv6().optional(), { role: 'network', sharing: 'never' }),
     /** The address families to connect with. */
-    ipVersions: z.enum(['all', 'ipv4', 'ipv6']).default('all'),
+    ipVersions: editable(z.enum(['all', 'ipv4', 'ipv6']).default('all'), { role: 'network' }),
     /** Per address. */
-    connectTimeoutMs: positive.default(30_000),
+    connectTimeoutMs: editable(positive.default(30_000), {
+      role: 'network',
+      harmless: true,
+      form: { name: 'delivery', unit: 'seconds', min: 5, max: 600 },
+    }),
     /** Per reply. The other timeouts of RFC 5321 §4.5.3.2 are derived from it (node/mail/smtp-client/session.ts). */
-    idleTimeoutMs: positive.default(300_000),
+    idleTimeoutMs: editable(positive.default(300_000), {
+      role: 'network',
+      harmless: true,
+      form: { name: 'delivery', unit: 'seconds', min: 30, max: 3600 },
+    }),
   })
   .prefault({});

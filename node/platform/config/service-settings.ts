@@ -5,6 +5,7 @@
  */
 import { isIP } from 'node:net';
 import { z } from 'zod';
+import { editable } from './editable.ts';
 import { rangeList } from './written-settings.ts';
 
 const ADDRESSES_MAX = 16;
@@ -26,25 +27,37 @@ function isVirtualAddress(text: string): boolean {
 
 export const serviceSettings = z.strictObject({
   /** The DNS name that mail servers and browsers use for all gateways. */
-  name: z.string().toLowerCase().max(253).regex(DNS_NAME, 'a DNS name such as mail.example.org').optional(),
+  name: editable(
+    z.string().toLowerCase().max(253).regex(DNS_NAME, 'a DNS name such as mail.example.org').optional(),
+    { role: 'network' },
+  ),
   /** Held by one gateway at a time. Empty if a load balancer or DNS distributes the connections. */
-  addresses: z
-    .preprocess(
-      rangeList,
-      z
-        .array(z.string().refine(isVirtualAddress, 'a host address with its prefix, such as 192.0.2.10/24'))
-        .max(ADDRESSES_MAX),
-    )
-    .default([]),
+  addresses: editable(
+    z
+      .preprocess(
+        rangeList,
+        z
+          .array(z.string().refine(isVirtualAddress, 'a host address with its prefix, such as 192.0.2.10/24'))
+          .max(ADDRESSES_MAX),
+      )
+      .default([]),
+    { role: 'network' },
+  ),
   /** By default, each address goes on the interface that is in its subnet. */
-  interface: z
-    .string()
-    .regex(/^[a-z0-9][a-z0-9_.-]{0,14}$/i, 'the name of an interface')
-    .optional(),
+  interface: editable(
+    z
+      .string()
+      .regex(/^[a-z0-9][a-z0-9_.-]{0,14}$/i, 'the name of an interface')
+      .optional(),
+    { role: 'network', sharing: 'individual' },
+  ),
   /** The VRRP router ID, the same on all gateways. By default it is derived from the first address. */
-  routerId: z.number().int().min(1).max(255).optional(),
+  routerId: editable(z.number().int().min(1).max(255).optional(), { role: 'network' }),
   /** Among gateways that could take over the addresses, the one with the highest priority does. */
-  priority: z.number().int().min(1).max(200).default(100),
+  priority: editable(z.number().int().min(1).max(200).default(100), {
+    role: 'network',
+    sharing: 'individual',
+  }),
 });
 
 export type ServiceSettings = z.infer<typeof serviceSettings>;

@@ -8,6 +8,7 @@ import { z } from 'zod';
 import { parseMailbox } from '#domain/formats/address/address.ts';
 import { isTimeZone } from '#domain/policy/local-time.ts';
 import { clusterSettings } from './cluster-settings.ts';
+import { editable } from './editable.ts';
 import { hsmSettings } from './hsm-settings.ts';
 import { alertSettings, logSettings } from './monitoring-settings.ts';
 import { proxySettings } from './proxy-settings.ts';
@@ -99,165 +100,217 @@ export const settingsSchema = z.strictObject({
     .regex(/^[a-z0-9][a-z0-9-]{0,62}$/, 'lower-case letters, digits, hyphens')
     .default('gateway-1'),
   /** The fully qualified name used in EHLO and in Received fields. */
-  hostname: z.string().default(EXAMPLE_HOSTNAME),
+  hostname: editable(z.string().default(EXAMPLE_HOSTNAME), { role: 'network', sharing: 'never' }),
   /** For the admin UI, reports and notices. See `timeZoneOf`. */
-  timeZone: z.string().refine(isTimeZone, 'a time zone such as Europe/Berlin').optional(),
+  timeZone: editable(z.string().refine(isTimeZone, 'a time zone such as Europe/Berlin').optional(), {
+    role: 'system',
+    harmless: true,
+  }),
   data: filePath.default('data'),
   /** A secret shared by gateways that are not clustered, so that they can trust each other's status fields. */
   statusKeyFile: filePath.optional(),
   receive: z
     .strictObject({
-      listeners: z
-        .array(listener)
-        .min(1)
-        .default([
-          { name: 'inside', address: '127.0.0.1', port: 2525, zone: 'inside', peers: [] },
-          { name: 'outside', address: '127.0.0.1', port: 2526, zone: 'outside', peers: [] },
-        ]),
+      listeners: editable(
+        z
+          .array(listener)
+          .min(1)
+          .default([
+            { name: 'inside', address: '127.0.0.1', port: 2525, zone: 'inside', peers: [] },
+            { name: 'outside', address: '127.0.0.1', port: 2526, zone: 'outside', peers: [] },
+          ]),
+        { role: 'network', form: { name: 'listeners' } },
+      ),
       /** This machine's address for each shared listener that has none, by the listener's name. */
       addresses: z.record(z.string(), z.string()).optional(),
       /** Authenticated submission for devices and applications. Off if absent. */
-      submission: z
-        .strictObject({
-          address: z.string().default('0.0.0.0'),
-          /** The ports for STARTTLS (RFC 6409) and implicit TLS (RFC 8314). */
-          port: port.or(z.literal('none')).default(587),
-          tlsPort: port.or(z.literal('none')).default(465),
-          peers: ranges.default([]),
-          proxyProtocol,
-        })
-        .optional(),
+      submission: editable(
+        z
+          .strictObject({
+            address: z.string().default('0.0.0.0'),
+            /** The ports for STARTTLS (RFC 6409) and implicit TLS (RFC 8314). */
+            port: port.or(z.literal('none')).default(587),
+            tlsPort: port.or(z.literal('none')).default(465),
+            peers: ranges.default([]),
+            proxyProtocol,
+          })
+          .optional(),
+        { role: 'network', form: { name: 'listeners' } },
+      ),
       /** The source of the STARTTLS certificate if no PEM files are given. `none` disables STARTTLS. */
-      tls: z.enum(['own-ca', 'none']).default('own-ca'),
+      tls: editable(z.enum(['own-ca', 'none']).default('own-ca'), { role: 'network' }),
       /** PEM files for STARTTLS, from any CA. */
       tlsCertificate: filePath.optional(),
       tlsKey: filePath.optional(),
-      sizeBytesMax: positive.default(100 * 1024 * 1024),
-      recipientsMax: positive.default(1000),
-      connectionsMax: positive.default(500),
+      sizeBytesMax: editable(positive.default(100 * 1024 * 1024), {
+        role: 'network',
+        harmless: true,
+        form: { name: 'receiving', unit: 'megabytes', min: 0.1, max: 2048 },
+      }),
+      recipientsMax: editable(positive.default(1000), {
+        role: 'network',
+        harmless: true,
+        form: { name: 'receiving', max: 100_000 },
+      }),
+      connectionsMax: editable(positive.default(500), {
+        role: 'network',
+        harmless: true,
+        form: { name: 'receiving', max: 100_000 },
+      }),
       /** Per client address, so that no client can use all connections. A mail server opens a few dozen. */
-      connectionsPerPeerMax: positive.default(100),
-      idleTimeoutMs: positive.default(300_000),
+      connectionsPerPeerMax: editable(positive.default(100), {
+        role: 'network',
+        harmless: true,
+        form: { name: 'receiving', max: 100_000 },
+      }),
+      idleTimeoutMs: editable(positive.default(300_000), {
+        role: 'network',
+        harmless: true,
+        form: { name: 'receiving', unit: 'seconds', min: 5, max: 3600 },
+      }),
       /** The recipient of mail for `postmaster` at `hostname`. Defaults to the postmaster of the enclosing mail domain. */
-      postmaster: mailbox.optional(),
+      postmaster: editable(mailbox.optional(), { role: 'network' }),
       /** A message that has passed this many servers is looping (RFC 5321 §6.3 recommends at least 100). */
-      receivedLinesMax: positive.default(100),
+      receivedLinesMax: editable(positive.default(100), {
+        role: 'network',
+        harmless: true,
+        form: { name: 'receiving', max: 1000 },
+      }),
       /** With less free space than this, messages are deferred with 452. */
-      freeBytesMin: nonNegative.default(64 * 1024 * 1024),
+      freeBytesMin: editable(nonNegative.default(64 * 1024 * 1024), { role: 'system', harmless: true }),
     })
     .refine(bothOrNone, BOTH_OR_NONE)
     .prefault({}),
   protect: z
     .strictObject({
-      workers: z.number().int().min(1).max(64).default(2),
-      mailTimeoutMs: positive.default(120_000),
-      workerMemoryMb: positive.default(256),
+      workers: editable(z.number().int().min(1).max(64).default(2), { role: 'system', harmless: true }),
+      mailTimeoutMs: editable(positive.default(120_000), { role: 'system', harmless: true }),
+      workerMemoryMb: editable(positive.default(256), { role: 'system', harmless: true }),
       /** How long a message waits, from its arrival, for a key or revocation lookup that fails. */
-      lookupWaitMs: z.number().int().min(0).max(86_400_000).default(1_800_000),
+      lookupWaitMs: editable(z.number().int().min(0).max(86_400_000).default(1_800_000), { role: 'system' }),
       /** What happens after that if the rules would send it unencrypted for lack of a key. */
-      onLookupFailure: z.enum(['bounce', 'follow-rule']).default('bounce'),
+      onLookupFailure: editable(z.enum(['bounce', 'follow-rule']).default('bounce'), { role: 'system' }),
       /** Removes internal host names from the Received fields of outgoing mail. */
-      hideInternalHosts: z.boolean().default(false),
+      hideInternalHosts: editable(z.boolean().default(false), { role: 'network', harmless: true }),
       /** Users forward messages that arrived encrypted to this address, and get them back decrypted. */
-      decryptAddress: mailbox.optional(),
+      decryptAddress: editable(mailbox.optional(), { role: 'network' }),
       /** How long decisions are kept for replay and for testing draft rules. 0 disables the records. */
-      decisionsKeptDays: z.number().int().min(0).max(RETENTION_DAYS_MAX).default(RETENTION_DAYS_MAX),
+      decisionsKeptDays: editable(
+        z.number().int().min(0).max(RETENTION_DAYS_MAX).default(RETENTION_DAYS_MAX),
+        { role: 'system', harmless: true },
+      ),
       /** How long message traces are kept. */
-      tracesKeptDays: z.number().int().min(1).max(RETENTION_DAYS_MAX).default(RETENTION_DAYS_MAX),
+      tracesKeptDays: editable(z.number().int().min(1).max(RETENTION_DAYS_MAX).default(RETENTION_DAYS_MAX), {
+        role: 'system',
+        harmless: true,
+      }),
     })
     .prefault({}),
   scan: scanSettings,
   send: sendSettings,
   web: z
     .strictObject({
-      address: listenAddress,
-      port: port.default(8080),
+      address: editable(listenAddress, { role: 'system' }),
+      port: editable(port.default(8080), { role: 'system' }),
       /** `own-ca` uses a certificate for `hostname` from the built-in CA. PEM files take precedence. */
-      tls: z.enum(['own-ca', 'none']).default('none'),
+      tls: editable(z.enum(['own-ca', 'none']).default('none'), { role: 'system' }),
       /** PEM files. Without a certificate the UI uses plain HTTP, which suits only loopback or a TLS proxy. */
       tlsCertificate: filePath.optional(),
       tlsKey: filePath.optional(),
       /** Proxies (CIDR) whose `X-Forwarded-For` is trusted, so that the lockout applies to the browser's address. */
-      trustedProxies: lenientRanges.default([]),
-      proxyProtocol,
+      trustedProxies: editable(lenientRanges.default([]), { role: 'system' }),
+      proxyProtocol: editable(proxyProtocol, { role: 'system' }),
       /** A separate plain HTTP port that serves only CRLs. */
-      crl: z.strictObject({ address: listenAddress, port, proxyProtocol }).optional(),
+      crl: editable(z.strictObject({ address: listenAddress, port, proxyProtocol }).optional(), {
+        role: 'network',
+      }),
     })
     .refine(bothOrNone, BOTH_OR_NONE)
     .prefault({}),
   /** A plain HTTP port with only `/healthz` and `/readyz`, for load balancers and keepalived. Off if absent. */
-  health: z.strictObject({ address: listenAddress, port: port.default(HEALTH_PORT) }).optional(),
+  health: editable(z.strictObject({ address: listenAddress, port: port.default(HEALTH_PORT) }).optional(), {
+    role: 'network',
+  }),
   /** The address on which this gateway answers ACME challenges, instead of the one that the order names. */
   acme: z.strictObject({ address: z.union([z.ipv4(), z.ipv6()]) }).optional(),
   /** The portal where recipients reply to PDF mail, on its own host name. Off if absent. */
-  portal: z
-    .strictObject({
-      address: listenAddress,
-      port: port.default(8443),
-      /** PEM files. Without them it uses plain HTTP, for a TLS proxy (`behindTls`). */
-      tlsCertificate: portalFilePath.optional(),
-      tlsKey: portalFilePath.optional(),
-      /** A proxy terminates TLS. Cookies and HSTS are set as for HTTPS. */
-      behindTls: z.boolean().default(false),
-      trustedProxies: lenientRanges.default([]),
-      proxyProtocol,
-      /** Per reply. */
-      filesMax: z.number().int().min(1).max(100).default(20),
-      attachmentsBytesMax: positive.default(25 * 1024 * 1024),
-    })
-    .optional(),
+  portal: editable(
+    z
+      .strictObject({
+        address: listenAddress,
+        port: port.default(8443),
+        /** PEM files. Without them it uses plain HTTP, for a TLS proxy (`behindTls`). */
+        tlsCertificate: portalFilePath.optional(),
+        tlsKey: portalFilePath.optional(),
+        /** A proxy terminates TLS. Cookies and HSTS are set as for HTTPS. */
+        behindTls: z.boolean().default(false),
+        trustedProxies: lenientRanges.default([]),
+        proxyProtocol,
+        /** Per reply. */
+        filesMax: z.number().int().min(1).max(100).default(20),
+        attachmentsBytesMax: positive.default(25 * 1024 * 1024),
+      })
+      .optional(),
+    { role: 'network' },
+  ),
   /** The public key server for users' keys and certificates. Off if absent. */
-  publish: z
-    .strictObject({
-      address: listenAddress,
-      port: port.default(8444),
-      /** An additional plain HTTP port, for signed objects that clients fetch without TLS. Off if absent. */
-      httpPort: port.optional(),
-      /** The ports for LDAP with StartTLS and for LDAPS. Off if absent. */
-      ldapPort: port.optional(),
-      ldapsPort: port.optional(),
-      /** `own-ca` uses a certificate for `hostname` from the built-in CA. PEM files take precedence. */
-      tls: z.enum(['own-ca', 'none']).default('none'),
-      /** PEM files. Without a certificate it uses plain HTTP, for a TLS proxy (`behindTls`). */
-      tlsCertificate: filePath.optional(),
-      tlsKey: filePath.optional(),
-      behindTls: z.boolean().default(false),
-      trustedProxies: lenientRanges.default([]),
-      proxyProtocol,
-    })
-    .refine(bothOrNone, BOTH_OR_NONE)
-    .refine(
-      ({ ldapsPort, tls, tlsKey }) => ldapsPort === undefined || tls === 'own-ca' || tlsKey !== undefined,
-      {
-        path: ['ldapsPort'],
-        error: 'needs a certificate: tlsCertificate and tlsKey, or tls: own-ca',
-      },
-    )
-    .optional(),
+  publish: editable(
+    z
+      .strictObject({
+        address: listenAddress,
+        port: port.default(8444),
+        /** An additional plain HTTP port, for signed objects that clients fetch without TLS. Off if absent. */
+        httpPort: port.optional(),
+        /** The ports for LDAP with StartTLS and for LDAPS. Off if absent. */
+        ldapPort: port.optional(),
+        ldapsPort: port.optional(),
+        /** `own-ca` uses a certificate for `hostname` from the built-in CA. PEM files take precedence. */
+        tls: z.enum(['own-ca', 'none']).default('none'),
+        /** PEM files. Without a certificate it uses plain HTTP, for a TLS proxy (`behindTls`). */
+        tlsCertificate: filePath.optional(),
+        tlsKey: filePath.optional(),
+        behindTls: z.boolean().default(false),
+        trustedProxies: lenientRanges.default([]),
+        proxyProtocol,
+      })
+      .refine(bothOrNone, BOTH_OR_NONE)
+      .refine(
+        ({ ldapsPort, tls, tlsKey }) => ldapsPort === undefined || tls === 'own-ca' || tlsKey !== undefined,
+        {
+          path: ['ldapsPort'],
+          error: 'needs a certificate: tlsCertificate and tlsKey, or tls: own-ca',
+        },
+      )
+      .optional(),
+    { role: 'network' },
+  ),
   /** A webmail server, either on its own machine in the DMZ (`sealgate webmail`) or on a gateway. Off if absent. */
-  webmail: z
-    .strictObject({
-      /** True: the gateway pairs with the server by itself. False: no server runs. If absent, it is paired with a token. */
-      builtIn: z.boolean().optional(),
-      address: listenAddress,
-      port: port.default(8445),
-      /** PEM files. Without them it uses plain HTTP, for a TLS proxy (`behindTls`). */
-      tlsCertificate: filePath.optional(),
-      tlsKey: filePath.optional(),
-      behindTls: z.boolean().default(false),
-      trustedProxies: lenientRanges.default([]),
-      proxyProtocol,
-      /** The listener for gateways. A built-in server uses `cluster.peer` instead of `linkAddress` and `linkHost`. */
-      linkAddress: listenAddress,
-      linkPort: port.default(8446),
-      /** The name or address that gateways connect to. Defaults to `hostname`. */
-      linkHost: z.string().min(1).max(253).optional(),
-      /** Concurrent sessions. Each has its own process of 40 MB. */
-      sessionsMax: z.number().int().min(1).max(10_000).default(100),
-      freeBytesMin: nonNegative.default(256 * 1024 * 1024),
-    })
-    .refine(bothOrNone, BOTH_OR_NONE)
-    .optional(),
+  webmail: editable(
+    z
+      .strictObject({
+        /** True: the gateway pairs with the server by itself. False: no server runs. If absent, it is paired with a token. */
+        builtIn: z.boolean().optional(),
+        address: listenAddress,
+        port: port.default(8445),
+        /** PEM files. Without them it uses plain HTTP, for a TLS proxy (`behindTls`). */
+        tlsCertificate: filePath.optional(),
+        tlsKey: filePath.optional(),
+        behindTls: z.boolean().default(false),
+        trustedProxies: lenientRanges.default([]),
+        proxyProtocol,
+        /** The listener for gateways. A built-in server uses `cluster.peer` instead of `linkAddress` and `linkHost`. */
+        linkAddress: listenAddress,
+        linkPort: port.default(8446),
+        /** The name or address that gateways connect to. Defaults to `hostname`. */
+        linkHost: z.string().min(1).max(253).optional(),
+        /** Concurrent sessions. Each has its own process of 40 MB. */
+        sessionsMax: z.number().int().min(1).max(10_000).default(100),
+        freeBytesMin: nonNegative.default(256 * 1024 * 1024),
+      })
+      .refine(bothOrNone, BOTH_OR_NONE)
+      .optional(),
+    { role: 'network' },
+  ),
   /** Renders PDFs with Chromium. If absent, the built-in renderer is used. */
   render: z
     .strictObject({
@@ -291,22 +344,28 @@ export const settingsSchema = z.strictObject({
        * Whether each accepted message is copied to another gateway. `auto` means `require` with three or more gateways,
        * otherwise `prefer`.
        */
-      shadow: z.enum(['auto', 'require', 'prefer', 'off']).default('auto'),
+      shadow: editable(z.enum(['auto', 'require', 'prefer', 'off']).default('auto'), {
+        role: 'system',
+        harmless: true,
+      }),
       /** A gateway that is cut off from all others resumes delivering copied messages after this long. */
-      selfFenceGraceMs: nonNegative.default(60_000),
+      selfFenceGraceMs: editable(nonNegative.default(60_000), { role: 'system', harmless: true }),
     })
     .prefault({}),
   fetch: z
     .strictObject({
       /** Private ranges (CIDR) in which CRLs and key servers may be contacted. */
-      allowPrivate: lenientRanges.default([]),
+      allowPrivate: editable(lenientRanges.default([]), { role: 'network' }),
       /** The `host` or `host:port` of a trusted, DNSSEC-validating resolver. If absent, keys are not looked up in DNS. */
-      resolver: z
-        .string()
-        .refine((text) => parseHost(text) !== null, 'a host name or address, also with a port')
-        .optional(),
+      resolver: editable(
+        z
+          .string()
+          .refine((text) => parseHost(text) !== null, 'a host name or address, also with a port')
+          .optional(),
+        { role: 'network' },
+      ),
       /** The forward proxy for all outgoing HTTP and HTTPS. If absent, connections are direct. */
-      proxy: proxySettings.optional(),
+      proxy: editable(proxySettings.optional(), { role: 'network' }),
       /** CAs that outgoing HTTPS trusts in addition to the built-in ones. */
       tlsCaFile: filePath.optional(),
     })
@@ -314,7 +373,10 @@ export const settingsSchema = z.strictObject({
   validate: z
     .strictObject({
       /** An OCSP responder for the internal network. Off if absent. */
-      ocsp: z.strictObject({ address: listenAddress, port: port.default(2560), proxyProtocol }).optional(),
+      ocsp: editable(
+        z.strictObject({ address: listenAddress, port: port.default(2560), proxyProtocol }).optional(),
+        { role: 'network' },
+      ),
       /** A folder of CRL files, for CAs that cannot be reached. */
       listsFolder: filePath.optional(),
     })

@@ -6,9 +6,11 @@
  * RETRIES_MAX times. If the response is lost, the append is repeated with the same ids, which the log records only
  * once. Any other LogError is thrown.
  */
+
 import { createHash } from 'node:crypto';
 import type { ExpectedVersion, NewEvent, StoredEvent } from '#consensus/event-log.ts';
 import { type Decider, encodeEvent, foldStream } from '#domain/kernel/decider.ts';
+import type { Setting } from '#domain/kernel/setting.ts';
 import type { LedgerPort } from './port.ts';
 
 /** The actor, reason and time, shared by all events of a command. */
@@ -69,6 +71,11 @@ export async function loadState<Command, Event extends { readonly type: string }
 ): Promise<State> {
   return foldStream(decider, await ledger.readStream(stream));
 }
+
+export const loadSetting = <Value>(
+  ledger: Pick<LedgerPort, 'readStream'>,
+  setting: Setting<Value>,
+): Promise<Value> => loadState(ledger, setting, setting.stream);
 
 /** The metadata for one step of a request. Each step needs its own request id, from which its event ids are derived. */
 export const metaForStep = (meta: CommandMeta, step: string | number): CommandMeta => ({

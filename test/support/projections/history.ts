@@ -9,7 +9,7 @@ import { type OperatorEvent, operatorDecider } from '#domain/admin/operators/ope
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
 import { UPGRADE_STREAM, type UpgradeEvent, upgradeDecider } from '#domain/cluster/upgrade.ts';
-import { encodeEvent } from '#domain/kernel/decider.ts';
+import { encodeEvent, type Timed } from '#domain/kernel/decider.ts';
 import {
   type CloudServerEvent,
   cloudServerDecider,
@@ -22,26 +22,18 @@ import {
 } from '#domain/mail/connection-rules/connection-policy.ts';
 import { type DeviceEvent, deviceDecider, deviceStream } from '#domain/mail/devices/device.ts';
 import { type DkimEvent, dkimDecider, dkimStream } from '#domain/mail/dkim/dkim-keys.ts';
-import {
-  MAIL_CHECKS_STREAM,
-  type MailChecksChosen,
-  mailChecksDecider,
-} from '#domain/mail/dkim/mail-checks.ts';
+import { type MailChecks, mailChecksSetting } from '#domain/mail/dkim/mail-checks.ts';
 import { type PdfAccessEvent, pdfAccessDecider } from '#domain/partners/pdf/pdf-access.ts';
 import { type PdfInvitationEvent, pdfInvitationDecider } from '#domain/partners/pdf/pdf-invitation.ts';
 import { type PdfPairEvent, pdfPairDecider } from '#domain/partners/pdf/pdf-pair.ts';
-import { PDF_POLICY_STREAM, type PdfPolicyEvent, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
+import { type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { type TemplateEvent, templateDecider } from '#domain/partners/pdf/template-record.ts';
 import {
   type WebmailAccountEvent,
   webmailAccountDecider,
   webmailAccountStream,
 } from '#domain/partners/webmail/webmail-account.ts';
-import {
-  WEBMAIL_POLICY_STREAM,
-  type WebmailPolicyEvent,
-  webmailPolicyDecider,
-} from '#domain/partners/webmail/webmail-policy.ts';
+import { type WebmailPolicy, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import {
   type WebmailServerEvent,
   webmailServerDecider,
@@ -106,7 +98,7 @@ export type Happening = { readonly actor?: string; readonly reason?: string; rea
   | { readonly pdfInvitation: string; readonly event: PdfInvitationEvent }
   | { readonly pdfAccess: string; readonly event: PdfAccessEvent }
   | { readonly pdfTemplate: string; readonly event: TemplateEvent }
-  | { readonly event: PdfPolicyEvent; readonly pdfPolicy: true }
+  | { readonly event: Timed<{ type: 'PdfPolicySet'; policy: PdfPolicy }>; readonly pdfPolicy: true }
   | { readonly event: RuleSetEvent; readonly rules: true; readonly of?: string }
   | { readonly organisation: string; readonly event: OrganisationEvent }
   | { readonly absent: string; readonly event: DeputyEvent }
@@ -121,8 +113,11 @@ export type Happening = { readonly actor?: string; readonly reason?: string; rea
   | { readonly event: DkimEvent; readonly dkimOf: string }
   | { readonly event: WebmailAccountEvent; readonly webmailOf: string }
   | { readonly event: WebmailServerEvent; readonly webmailServer: string }
-  | { readonly event: WebmailPolicyEvent; readonly webmailPolicy: true }
-  | { readonly event: MailChecksChosen; readonly mailChecks: true }
+  | {
+      readonly event: Timed<{ type: 'WebmailPolicySet'; policy: Partial<WebmailPolicy> }>;
+      readonly webmailPolicy: true;
+    }
+  | { readonly event: Timed<{ type: 'MailChecksChosen' } & MailChecks>; readonly mailChecks: true }
 );
 
 function encoded(happening: Happening): { stream: string } & ReturnType<typeof encodeEvent> {
@@ -152,7 +147,7 @@ function encoded(happening: Happening): { stream: string } & ReturnType<typeof e
   if ('dkimOf' in happening)
     return { stream: dkimStream(happening.dkimOf), ...encodeEvent(dkimDecider, happening.event) };
   if ('mailChecks' in happening)
-    return { stream: MAIL_CHECKS_STREAM, ...encodeEvent(mailChecksDecider, happening.event) };
+    return { stream: mailChecksSetting.stream, ...encodeEvent(mailChecksSetting, happening.event) };
   if ('issuers' in happening)
     return { stream: EXTERNAL_ISSUERS_STREAM, ...encodeEvent(externalIssuersDecider, happening.event) };
   if ('requestOf' in happening) {
@@ -200,7 +195,7 @@ function encoded(happening: Happening): { stream: string } & ReturnType<typeof e
       ...encodeEvent(templateDecider, happening.event),
     };
   if ('pdfPolicy' in happening)
-    return { stream: PDF_POLICY_STREAM, ...encodeEvent(pdfPolicyDecider, happening.event) };
+    return { stream: pdfPolicySetting.stream, ...encodeEvent(pdfPolicySetting, happening.event) };
   if ('webmailOf' in happening) {
     const stream = webmailAccountStream(happening.webmailOf);
     return { stream, ...encodeEvent(webmailAccountDecider, happening.event) };
@@ -210,7 +205,7 @@ function encoded(happening: Happening): { stream: string } & ReturnType<typeof e
     return { stream, ...encodeEvent(webmailServerDecider, happening.event) };
   }
   if ('webmailPolicy' in happening)
-    return { stream: WEBMAIL_POLICY_STREAM, ...encodeEvent(webmailPolicyDecider, happening.event) };
+    return { stream: webmailPolicySetting.stream, ...encodeEvent(webmailPolicySetting, happening.event) };
   if ('absent' in happening)
     return { stream: deputyStream(happening.absent), ...encodeEvent(deputyDecider, happening.event) };
   if ('organisation' in happening) {

@@ -4,6 +4,7 @@
  */
 
 import type { Decider } from '#domain/kernel/decider.ts';
+import type { Setting } from '#domain/kernel/setting.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
@@ -175,6 +176,16 @@ export async function perform<C, E extends { readonly type: string }, S, R exten
   if (done.kind === 'refused') throw refusal(done.refusal);
   await awaitReadModels(deps);
   return done.state;
+}
+
+/** Records a setting's new value, unless it has that value already. Rejects with AdminRefusal. */
+export async function recordSetting<Value>(
+  deps: ServiceDeps,
+  setting: Setting<Value>,
+  value: NoInfer<Value>,
+  by: Actor,
+): Promise<void> {
+  await perform(deps, setting, setting.stream, { value }, by);
 }
 
 /** Waits until the read models have reached the head of the event log. */

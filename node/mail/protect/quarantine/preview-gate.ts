@@ -3,10 +3,11 @@
  * recent HeldMailPreviewed event that names this message and gives a reason. A compromised `web` therefore cannot read mail
  * without a record.
  */
+
+import { previewSetting } from '#domain/admin/settings/log-settings.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { type MailAct, mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
-import { PREVIEW_SETTING_STREAM, previewSettingDecider } from '#domain/mail/preview-setting.ts';
-import { eventId, loadState } from '#node/storage/ledger/execute.ts';
+import { eventId, loadSetting } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 
@@ -34,8 +35,7 @@ export function previewGate(ledger: Pick<LedgerPort, 'readStream'>, nowMs: () =>
     !used.has(id) && (atMs >= startedMs || nowMs() < startedMs);
 
   return async ({ holdId, requestId }) => {
-    if (!(await loadState(ledger, previewSettingDecider, PREVIEW_SETTING_STREAM)))
-      throw notAllowed('previews are turned off');
+    if (!(await loadSetting(ledger, previewSetting))) throw notAllowed('previews are turned off');
     const id = eventId(requestId, 0);
     const events = await ledger.readStream(mailStream(spoolIdIn(holdId) ?? holdId));
     const stored = events.find((event) => event.id === id && event.kind === 'HeldMailPreviewed');

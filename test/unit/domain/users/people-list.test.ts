@@ -5,7 +5,7 @@ import { encodeEvent } from '#domain/kernel/decider.ts';
 import { entryKey, type ListEntry, listChange, packed, unpacked } from '#domain/users/list-entry.ts';
 import { groupCycles, withAncestorGroups } from '#domain/users/nested-groups.ts';
 import { type PeopleListEvent, peopleListDecider } from '#domain/users/people-list.ts';
-import { seatsConcern, seatsDecider } from '#domain/users/seats.ts';
+import { seatLimitSetting, seatsConcern } from '#domain/users/seats.ts';
 import { specification } from '../specification.ts';
 
 const entry = (name: string, given: Partial<ListEntry> = {}): ListEntry => ({
@@ -135,15 +135,13 @@ describe('nested groups', () => {
 });
 
 describe('the number of seats', () => {
-  const { given } = specification(seatsDecider);
+  const { given } = specification(seatLimitSetting);
   it('is set once, and may be unset', () => {
     const chosen = { type: 'SeatLimitChosen', limit: 100, at: 1 } as const;
-    given().when({ type: 'ChooseSeatLimit', limit: 100, at: 1 }).records(chosen);
-    given(chosen).when({ type: 'ChooseSeatLimit', limit: 100, at: 2 }).recordsNothing();
-    given(chosen)
-      .when({ type: 'ChooseSeatLimit', limit: null, at: 2 })
-      .records({ type: 'SeatLimitChosen', limit: null, at: 2 });
-    given().when({ type: 'ChooseSeatLimit', limit: 0, at: 2 }).refuses('malformed');
+    given().when({ value: 100, at: 1 }).records(chosen);
+    given(chosen).when({ value: 100, at: 2 }).recordsNothing();
+    given(chosen).when({ value: null, at: 2 }).records({ type: 'SeatLimitChosen', limit: null, at: 2 });
+    given().when({ value: 0, at: 2 }).refuses('malformed');
   });
   it('warns before and when it is exceeded', () => {
     const concern = (taken: number) => seatsConcern({ taken, limit: 100 });

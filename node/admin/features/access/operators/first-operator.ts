@@ -12,17 +12,9 @@ import {
   signInDecider,
 } from '#domain/admin/operators/sign-in-settings.ts';
 import { LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
-import {
-  CONTACT_SETTINGS_STREAM,
-  contactSettingsDecider,
-  contactSettingsSchema,
-} from '#domain/partners/contact/contact-settings.ts';
-import { DEFAULT_PDF_POLICY, PDF_POLICY_STREAM, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
-import {
-  DEFAULT_WEBMAIL_POLICY,
-  WEBMAIL_POLICY_STREAM,
-  webmailPolicyDecider,
-} from '#domain/partners/webmail/webmail-policy.ts';
+import { contactSetting, contactSettingsSchema } from '#domain/partners/contact/contact-settings.ts';
+import { DEFAULT_PDF_POLICY, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
+import { DEFAULT_WEBMAIL_POLICY, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { enablePublicRoots } from '#node/admin/features/pki/public-roots/maintain-roots.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { maxReadableFormat } from '#node/storage/ledger/log/format-gate.ts';
@@ -58,16 +50,12 @@ export async function ensureFirstOperator(
     await execute(ledger, signInDecider, SIGN_IN_STREAM, { type: 'SetPolicy', policy, at: atMs }, meta());
   await enablePublicRoots(ledger, atMs);
   if (maxReadableFormat() >= NEW_DEFAULTS_FORMAT) {
-    const command = { type: 'SetWebmailPolicy', policy: NEW_WEBMAIL_POLICY, at: atMs } as const;
-    await execute(ledger, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, command, meta());
-    const pdf = { type: 'SetPdfPolicy', policy: NEW_PDF_POLICY, at: atMs } as const;
-    await execute(ledger, pdfPolicyDecider, PDF_POLICY_STREAM, pdf, meta());
-    const limits = {
-      type: 'SetContactSettings',
-      settings: contactSettingsSchema.parse({}),
-      at: atMs,
-    } as const;
-    await execute(ledger, contactSettingsDecider, CONTACT_SETTINGS_STREAM, limits, meta());
+    const command = { value: NEW_WEBMAIL_POLICY, at: atMs };
+    await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, command, meta());
+    const pdf = { value: NEW_PDF_POLICY, at: atMs };
+    await execute(ledger, pdfPolicySetting, pdfPolicySetting.stream, pdf, meta());
+    const limits = { value: contactSettingsSchema.parse({}), at: atMs };
+    await execute(ledger, contactSetting, contactSetting.stream, limits, meta());
     await execute(
       ledger,
       roleSplitDecider,

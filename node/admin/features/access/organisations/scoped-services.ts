@@ -47,8 +47,8 @@ export function scopedServices(
       disclose: services.disclose,
       guard: services.guard,
       queue: scopedQueue(services.queue, scope),
+      logSettings: { get: services.logSettings.get },
       preview: {
-        settings: services.preview.settings,
         target: (request) => services.preview.target({ ...request, organisation }),
         show: (request, by) => services.preview.show({ ...request, organisation }, by),
       },

@@ -1,9 +1,9 @@
 /** Time-stamping of the event log: the setting, the latest stamp, and the alert on failure. */
 
-import { STAMP_POLICY_STREAM, stampPolicyDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
+import { stampIntervalSetting } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import { recordSetting, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 export interface CheckpointStampsState {
@@ -32,8 +32,7 @@ export function checkpointStampsService(deps: ServiceDeps) {
     async choose({ everyMinutes }: { everyMinutes: number | null }, by: Actor) {
       if (everyMinutes !== null && timeStamps.servers.length === 0)
         throw new AdminRefusal('not-allowed', 'There is no time stamp server. Add one first.');
-      const command = { type: 'ChooseCheckpointStamps', everyMinutes } as const;
-      await perform(deps, stampPolicyDecider, STAMP_POLICY_STREAM, command, by);
+      await recordSetting(deps, stampIntervalSetting, everyMinutes, by);
     },
   };
 }

@@ -10,12 +10,13 @@ import {
   type PublishedKey,
   zoneText,
 } from '#domain/mail/dkim/dkim-record.ts';
-import { MAIL_CHECKS_STREAM, type MailChecks, mailChecksDecider } from '#domain/mail/dkim/mail-checks.ts';
+import { type MailChecks, mailChecksSetting } from '#domain/mail/dkim/mail-checks.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
   awaitReadModels,
   perform,
+  recordSetting,
   refusal,
   type ServiceDeps,
   throwRefusal,
@@ -158,8 +159,7 @@ export function dkimService(deps: Deps) {
           `There is no such listener. Available listeners: ${known.join(', ')}.`,
         );
       }
-      const command = { type: 'ChooseMailChecks', listeners, seals, sealer: domain } as const;
-      await perform(deps, mailChecksDecider, MAIL_CHECKS_STREAM, command, by);
+      await recordSetting(deps, mailChecksSetting, { listeners, seals, sealer: domain }, by);
     },
   };
 }

@@ -1,16 +1,13 @@
-/** Previews of quarantined messages, and the setting that allows them. The gateway that has a message records its preview. */
+/** Previews of quarantined messages. The gateway that has a message records its preview. */
+
+import { previewSetting } from '#domain/admin/settings/log-settings.ts';
 import type { MessagePreview } from '#domain/mail/message-preview.ts';
-import { PREVIEW_SETTING_STREAM, previewSettingDecider } from '#domain/mail/preview-setting.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
-import { loadState } from '#node/storage/ledger/execute.ts';
+import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { loadSetting } from '#node/storage/ledger/execute.ts';
 import { NOT_QUARANTINED, previewProblem } from './local-queue.ts';
 import { heldQuerySchema } from './queue-protocol.ts';
 import type { HeldRow, QueueService } from './queue-types.ts';
-
-export interface PreviewSettings {
-  readonly enabled: boolean;
-}
 
 interface PreviewTarget {
   /** The full ID: an abbreviation could come to mean another message between the approval and its use. */
@@ -22,13 +19,9 @@ interface PreviewTarget {
 export function previewService(
   deps: ServiceDeps & { readonly queue: Pick<QueueService, 'heldEverywhere' | 'preview'> },
 ) {
-  const settings = async (): Promise<PreviewSettings> => ({
-    enabled: await loadState(deps.ledger, previewSettingDecider, PREVIEW_SETTING_STREAM).catch(throwRefusal),
-  });
-
   /** Refuses unless the message can be previewed, so that nobody approves or records a preview that must fail. */
   async function target({ holdId, organisation }: PreviewTarget): Promise<HeldRow> {
-    if (!(await settings()).enabled)
+    if (!(await loadSetting(deps.ledger, previewSetting).catch(throwRefusal)))
       throw new AdminRefusal(
         'not-allowed',
         'Message previews are turned off. An administrator can turn them on.',
@@ -46,12 +39,7 @@ export function previewService(
   }
 
   return {
-    settings,
     target,
-    async configure({ enabled }: PreviewSettings, by: Actor): Promise<void> {
-      const command = { type: 'SetQuarantinePreview', enabled } as const;
-      await perform(deps, previewSettingDecider, PREVIEW_SETTING_STREAM, command, by);
-    },
     async show(request: PreviewTarget, by: Actor): Promise<MessagePreview> {
       return deps.queue.preview((await target(request)).holdId, by);
     },

@@ -166,21 +166,6 @@ export const queueRouter = router({
   })
     .input(z.strictObject({ holdId: waitingId, reason }))
     .mutation(forwardTo((services) => services.preview.show)),
-  previewSettings: read({ access: 'queue', scope: 'organisation', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.preview.settings(),
-  ),
-  setPreview: change({
-    access: 'administrator',
-    scope: 'gateway',
-    discloses: 'nothing',
-    dangerous: true,
-    tokens: true,
-    exposes: exposure<{ enabled: boolean }>('preview-message', {
-      when: async ({ enabled }, { preview }) => enabled && !(await preview.settings()).enabled,
-    }),
-  })
-    .input(z.strictObject({ enabled: z.boolean(), reason }))
-    .mutation(forwardTo((services) => services.preview.configure)),
   release: change({
     access: 'queue',
     scope: 'organisation',

@@ -1,9 +1,7 @@
 /** Procedures for the contact page, upload links and sending limits. */
 
 import { z } from 'zod';
-import { contactSettingsSchema, UPLOAD_DAYS_MAX } from '#domain/partners/contact/contact-settings.ts';
-import { sendingLimitsSchema } from '#domain/partners/contact/sending-limits.ts';
-import { exposure } from '#node/admin/server/api/exposure.ts';
+import { UPLOAD_DAYS_MAX } from '#domain/partners/contact/contact-settings.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 
@@ -18,18 +16,6 @@ export const contactRouter = router({
     past: true,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.contact.settings()),
-  setSettings: change({
-    access: 'rules',
-    scope: 'gateway',
-    discloses: 'nothing',
-    exposes: exposure<object>('change-password-delivery', {
-      before: async (_, { contact }) => ({ settings: (await contact.settings()).settings }),
-      harmless: ['uploadDays', ...Object.keys(sendingLimitsSchema.shape)].map((name) => `settings.${name}`),
-    }),
-  })
-    .input(z.strictObject({ settings: contactSettingsSchema, reason: optionalReason }))
-    .mutation(forwardTo((services) => services.contact.setSettings)),
-
   links: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject(pageInput('owner', 'issuedTo', 'expiresAtMs')))
     .query(({ ctx, input }) => ctx.services.contact.links(input)),

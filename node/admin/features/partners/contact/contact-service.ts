@@ -3,11 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { domainOf } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import {
-  CONTACT_SETTINGS_STREAM,
-  type ContactSettings,
-  contactSettingsDecider,
-} from '#domain/partners/contact/contact-settings.ts';
+import { type ContactSettings, contactSetting } from '#domain/partners/contact/contact-settings.ts';
 import {
   type UploadLinkState,
   uploadLinkDecider,
@@ -26,6 +22,7 @@ import {
   matches,
   paginate,
   perform,
+  recordSetting,
   type ServiceDeps,
 } from '#node/admin/server/api/service-deps.ts';
 import { webmailUrlOf } from '#node/partners/page-kit/branding.ts';
@@ -88,8 +85,7 @@ export function contactService(deps: ServiceDeps) {
         address: known.has(address) ? address : ownAddress(address),
         label,
       }));
-      const command = { type: 'SetContactSettings', settings: { ...settings, mailboxes } } as const;
-      await perform(deps, contactSettingsDecider, CONTACT_SETTINGS_STREAM, command, by);
+      await recordSetting(deps, contactSetting, { ...settings, mailboxes }, by);
     },
     /** Newest first. */
     async links(request: PageRequest): Promise<Page<UploadLinkRow>> {

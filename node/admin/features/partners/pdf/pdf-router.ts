@@ -5,7 +5,6 @@
 
 import { z } from 'zod';
 import { LANGUAGES } from '#domain/kernel/language.ts';
-import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import { EMPTY_TEMPLATE, templateSchema } from '#domain/partners/pdf/template-record.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
@@ -85,23 +84,6 @@ export const pdfRouter = router({
     past: true,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.pdf.policy()),
-
-  setPolicy: change({
-    access: 'rules',
-    scope: 'gateway',
-    discloses: 'nothing',
-    exposes: exposure<object>('change-password-delivery', {
-      before: async (_, { pdf }) => ({ policy: (await pdf.policy()).policy }),
-      harmless: [
-        'policy.expiresAfterDays',
-        'policy.registration',
-        'policy.replyExpiresAfterDays',
-        'policy.attachOriginal',
-      ],
-    }),
-  })
-    .input(z.strictObject({ policy: pdfPolicySchema, reason: optionalReason }))
-    .mutation(forwardTo((services) => services.pdf.setPolicy)),
 
   templates: read({ access: 'rules', scope: 'organisation', past: true, discloses: 'nothing' }).query(
     ({ ctx }) => ctx.services.pdf.templates(),

@@ -16,7 +16,7 @@ import {
   pdfPairDecider,
   pdfPairStream,
 } from '#domain/partners/pdf/pdf-pair.ts';
-import { PDF_POLICY_STREAM, type PdfPolicy, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
+import { type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import {
   DEFAULT_TEMPLATE,
   type TemplateRecord,
@@ -162,8 +162,8 @@ export function pdfService(deps: ServiceDeps) {
     async setPolicy(input: { policy: PdfPolicy }, by: Actor) {
       const policy = { singleSignIn: pdf.policy.singleSignIn, ...input.policy };
       const hasWebmail = deps.models.webmail.policy.url !== null;
-      const command = { type: 'SetPdfPolicy', policy, hasWebmail } as const;
-      await perform(deps, pdfPolicyDecider, PDF_POLICY_STREAM, command, by);
+      const command = { value: policy, hasWebmail };
+      await perform(deps, pdfPolicySetting, pdfPolicySetting.stream, command, by);
     },
     /** By mail domain; `*` is the default. */
     templates: async (): Promise<readonly { readonly domain: string; readonly template: TemplateRecord }[]> =>

@@ -1,16 +1,11 @@
 /** The SMS provider: its settings, a test message, and the alerts about it. */
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
-import {
-  keepsSecret,
-  SMS_SETTINGS_STREAM,
-  type SmsSettings,
-  smsSettingsDecider,
-} from '#domain/partners/sms/sms-settings.ts';
+import { keepsSecret, type SmsSettings, smsSetting } from '#domain/partners/sms/sms-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { recordSetting, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { UserDirectory } from '#node/mail/protect/directory/user-directory.ts';
 import { systemMailSigner, systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
 import { type Sms, smsSender } from '#node/mail/protect/sms/sms.ts';
@@ -58,13 +53,7 @@ export function smsService(deps: Deps) {
       const before = models.sms.configuration;
       const kept = keepsSecret(before.settings.provider, settings.provider) ? before.secret : null;
       const secret = given === undefined ? kept : await sealPassword(keys, given).catch(throwRefusal);
-      await perform(
-        deps,
-        smsSettingsDecider,
-        SMS_SETTINGS_STREAM,
-        { type: 'SetSmsSettings', settings, secret },
-        by,
-      );
+      await recordSetting(deps, smsSetting, { settings, secret }, by);
     },
     async test({ number }: { number: string }): Promise<SmsTrial> {
       const { settings } = models.sms.configuration;

@@ -5,15 +5,21 @@
  * No operator's input reaches a registration. The host is the gateway's own, and the fingerprint comes from the
  * server's folder, so this needs no approval of its own (docs/development/adr/0011-webmail-without-keys.md).
  */
+
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { MINUTE_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
-import { WEBMAIL_POLICY_STREAM, webmailPolicyDecider } from '#domain/partners/webmail/webmail-policy.ts';
+import { webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
+import {
+  awaitReadModels,
+  perform,
+  recordSetting,
+  type ServiceDeps,
+} from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import { type BuiltInOffer, loopbackUrl, readOffer } from '#node/partners/webmail/protocol/built-in-offer.ts';
@@ -153,8 +159,12 @@ async function remove(deps: Deps, name: string, reason: string): Promise<void> {
 }
 
 async function setUrl(deps: Deps, url: string | null, reason: string): Promise<void> {
-  const command = { type: 'SetWebmailPolicy', policy: { ...deps.models.webmail.policy, url } } as const;
-  await perform(deps, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, command, system(deps, reason));
+  await recordSetting(
+    deps,
+    webmailPolicySetting,
+    { ...deps.models.webmail.policy, url },
+    system(deps, reason),
+  );
 }
 
 /** Never replaces a URL that an operator has entered. */

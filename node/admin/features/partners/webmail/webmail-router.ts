@@ -1,7 +1,6 @@
 /** Procedures for webmail. */
 
 import { z } from 'zod';
-import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
@@ -19,11 +18,6 @@ import { parsePairingToken } from '#node/partners/webmail/protocol/pairing-token
 
 const name = line(40);
 const address = line(320).min(3);
-/** A client that does not know a setting leaves it unchanged. */
-const policyInput = webmailPolicySchema.extend({
-  senderControl: z.boolean().optional(),
-  shortPasswords: z.boolean().optional(),
-});
 
 const changeWithNewPassword = change({
   access: 'partners',
@@ -101,26 +95,6 @@ export const webmailRouter = router({
     past: true,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.webmail.policy()),
-  setPolicy: change({
-    access: 'rules',
-    scope: 'gateway',
-    discloses: 'nothing',
-    exposes: exposure<object>('change-password-delivery', {
-      before: async (_, { webmail }) => ({ policy: await webmail.policy() }),
-      harmless: [
-        'policy.look',
-        'policy.keepDays',
-        'policy.announceEveryMinutes',
-        'policy.readReceipts',
-        'policy.senderControl',
-        'policy.filesMax',
-        'policy.attachmentsMbMax',
-      ],
-    }),
-  })
-    .input(z.strictObject({ policy: policyInput, reason: optionalReason }))
-    .mutation(forwardTo((services) => services.webmail.setPolicy)),
-
   accounts: read({ access: 'partners', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(
       z.strictObject({

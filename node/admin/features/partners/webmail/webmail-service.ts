@@ -5,11 +5,7 @@ import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
 import type { AccessChange, AccessResult } from '#domain/partners/webmail/message-status.ts';
 import { passwordIssuedNotice } from '#domain/partners/webmail/sign-in-notices.ts';
-import {
-  WEBMAIL_POLICY_STREAM,
-  type WebmailPolicy,
-  webmailPolicyDecider,
-} from '#domain/partners/webmail/webmail-policy.ts';
+import { type WebmailPolicy, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
 import { emailUser } from '#node/admin/features/access/approvals/notify-user.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
@@ -26,6 +22,7 @@ import {
   matches,
   paginate,
   perform,
+  recordSetting,
   refusal,
   type ServiceDeps,
   throwRefusal,
@@ -303,8 +300,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
       const { senderControl = webmail.policy.senderControl, shortPasswords = webmail.policy.shortPasswords } =
         input.policy;
       const policy = { ...input.policy, senderControl, shortPasswords };
-      const command = { type: 'SetWebmailPolicy', policy } as const;
-      await perform(deps, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, command, by);
+      await recordSetting(deps, webmailPolicySetting, policy, by);
     },
   };
 }

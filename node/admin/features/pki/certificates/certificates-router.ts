@@ -1,6 +1,6 @@
 /**
  * Procedures for keys and certificates: search, import, export, trust and revocation. `look` previews an import,
- * `endings` lists expiries, and `ownerNotices` are expiry emails to key owners. A tag mark is the subaddress separator,
+ * `endings` lists expiries. A tag mark is the subaddress separator,
  * such as `+`.
  */
 
@@ -181,14 +181,6 @@ export const certificatesRouter = router({
       }),
     )
     .query(({ ctx, input }) => ctx.services.certificates.endings(input)),
-
-  ownerNotices: read({ ...KEYS_OR_TRUST, scope: 'gateway', past: true, discloses: 'nothing' }).query(
-    ({ ctx }) => ctx.services.certificates.ownerNotices(),
-  ),
-
-  chooseOwnerNotices: change({ access: 'certificates', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ wanted: z.boolean(), reason: optionalReason }))
-    .mutation(forwardTo((services) => services.certificates.chooseOwnerNotices)),
 
   recoverable: read({ access: 'private-keys', scope: 'gateway', past: true, discloses: 'nothing' })
     .input(z.strictObject({ address }))

@@ -2,7 +2,6 @@
 
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { certificateStream } from '#domain/pki/certificates/certificate.ts';
-import { OWNER_NOTICE_STREAM, ownerNoticeDecider } from '#domain/pki/certificates/owner-notice.ts';
 import { exportStream } from '#domain/pki/keys/key-export.ts';
 import { keyStream } from '#domain/pki/keys/key-record.ts';
 import { partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
@@ -17,7 +16,6 @@ import {
   clockOf,
   matches,
   paginate,
-  perform,
   refusal,
   type ServiceDeps,
   throwRefusal,
@@ -27,7 +25,6 @@ import { type ExpiryRow, isRoutine, listExpiries, renewsItself } from '#node/pki
 import { readIssuingCas } from '#node/pki/ca/own-authority.ts';
 import { SHARING_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import type { CertificateValidator } from '#node/pki/validation/port.ts';
-import { loadState } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import { undecidedKeys } from '#projections/pending-keys.ts';
 import { exportFile, exportMany } from './certificate-export.ts';
@@ -144,15 +141,6 @@ export function certificatesService(deps: CertificatesDeps) {
         renewal === 'all' ? rows : rows.filter((row) => isAutomatic(row) === (renewal === 'automatic')),
         request,
       );
-    },
-    /** Whether owners are notified by email of expiring keys that the gateway cannot renew. */
-    async ownerNotices(): Promise<{ readonly wanted: boolean }> {
-      const { wanted } = await loadState(deps.ledger, ownerNoticeDecider, OWNER_NOTICE_STREAM);
-      return { wanted };
-    },
-    async chooseOwnerNotices({ wanted }: { wanted: boolean }, by: Actor) {
-      const command = { type: 'ChooseOwnerNotices', wanted } as const;
-      await perform(deps, ownerNoticeDecider, OWNER_NOTICE_STREAM, command, by);
     },
     /** All keys that have ever been able to decrypt an address's mail, its own first. */
     async recoverable({ address }: { address: string }): Promise<readonly RecoverableKey[]> {

@@ -1,7 +1,6 @@
 /** Procedures for domain key discovery. */
 
 import { z } from 'zod';
-import { discoverySettingsSchema } from '#domain/pki/discovery/discovery-settings.ts';
 import { KEYS_OR_TRUST } from '#node/admin/features/pki/certificates/key-access.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import {
@@ -20,10 +19,6 @@ const ACCESS = { access: 'certificates', scope: 'gateway', discloses: 'nothing' 
 
 export const discoveryRouter = router({
   state: read({ ...ACCESS, ...KEYS_OR_TRUST, past: true }).query(({ ctx }) => ctx.services.discovery.state()),
-
-  configure: change({ ...ACCESS, access: 'trust', exposes: 'change-trust' })
-    .input(z.strictObject({ settings: discoverySettingsSchema, reason }))
-    .mutation(forwardTo((services) => services.discovery.configure)),
 
   publish: change(ACCESS)
     .input(z.strictObject({ domain, newSigningKey: z.boolean().default(false), reason: optionalReason }))

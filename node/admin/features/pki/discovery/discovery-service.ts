@@ -5,11 +5,7 @@ import {
   discoveredDomainStream,
   type VerifiedStatement,
 } from '#domain/pki/discovery/discovered-domain.ts';
-import {
-  DISCOVERY_SETTINGS_STREAM,
-  type DiscoverySettings,
-  discoverySettingsDecider,
-} from '#domain/pki/discovery/discovery-settings.ts';
+import type { DiscoverySettings } from '#domain/pki/discovery/discovery-settings.ts';
 import type { DomainPublication } from '#domain/pki/discovery/domain-publication.ts';
 import { domainKeysAddress } from '#domain/users/domain-keys.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
@@ -133,10 +129,6 @@ export function discoveryService(deps: PublishDeps & { readonly fetch: FetchPort
         unpublished: domains.filter((domain) => !published.has(domain)).sort(),
         discovered: discovered.sort((a, b) => (a.domain < b.domain ? -1 : 1)),
       };
-    },
-    async configure({ settings }: { settings: DiscoverySettings }, by: Actor) {
-      const command = { type: 'ConfigureDiscovery', settings } as const;
-      await perform(deps, discoverySettingsDecider, DISCOVERY_SETTINGS_STREAM, command, by);
     },
     /** Creates the domain keys if there are none. */
     async publish(request: { domain: string; newSigningKey: boolean }, by: Actor) {

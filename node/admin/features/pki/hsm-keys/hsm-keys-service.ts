@@ -2,20 +2,20 @@
  * Private keys in HSMs, from the read models and the storage choice in the event log. A "resident" key is one that
  * never leaves its HSM, and the "residence" says which new keys are generated there.
  */
+
 import { existsSync } from 'node:fs';
 import { ALL_DOMAINS } from '#domain/pki/certificates/certificate-profile.ts';
 import type { KeyUsage } from '#domain/pki/keys/key-record.ts';
 import {
   type HsmOpenPgpAlgorithm,
-  KEY_RESIDENCE_STREAM,
   type KeyResidence,
-  keyResidenceDecider,
+  keyStorageSetting,
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { gatewaysOf } from '#node/admin/server/api/other-gateways.ts';
 import {
   awaitReadModels,
-  perform,
+  recordSetting,
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
@@ -164,8 +164,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
         throw new AdminRefusal('not-allowed', NO_HSM);
       const missing = wantsAny && hasHsm ? await findMissingCapability(deps, storageChoice) : null;
       if (missing !== null) throw new AdminRefusal('not-allowed', missing);
-      const command = { type: 'ChooseKeyResidence', ...storageChoice } as const;
-      await perform(deps, keyResidenceDecider, KEY_RESIDENCE_STREAM, command, by);
+      await recordSetting(deps, keyStorageSetting, storageChoice, by);
     },
   };
 }

@@ -1,10 +1,9 @@
 /** Key search for external users: its settings from the read models, and manual queries to the configured servers. */
 
 import {
-  KEY_SEARCH_STREAM,
   type KeySearch,
   type KeySource,
-  keySearchDecider,
+  keySearchSetting,
   sourcesFor,
 } from '#domain/pki/partners/key-search.ts';
 import { previewFile } from '#node/admin/features/pki/certificates/certificate-import.ts';
@@ -12,7 +11,7 @@ import type { ImportEntry } from '#node/admin/features/pki/certificates/certific
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
-import { perform, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import { recordSetting, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { isArmoured, readArmour } from '#node/formats/crypto/openpgp/armour.ts';
 import { OpenPgpError } from '#node/formats/crypto/openpgp/openpgp-error.ts';
 import { splitKeys } from '#node/formats/crypto/openpgp/split-keys.ts';
@@ -114,8 +113,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
     /** Passwords are in plaintext. An empty one keeps the password of the source with the same name and server. */
     async set({ search }: { search: KeySearch }, by: Actor) {
       const sources = await Promise.all(search.sources.map(withSealedPassword)).catch(throwRefusal);
-      const command = { type: 'SetKeySearch', search: { ...search, sources } } as const;
-      await perform(deps, keySearchDecider, KEY_SEARCH_STREAM, command, by);
+      await recordSetting(deps, keySearchSetting, { ...search, sources }, by);
     },
     /** Queries all sources that apply to the address. Nothing is recorded. */
     async find({ address: input }: { address: string }): Promise<readonly SourceFindings[]> {

@@ -2,14 +2,14 @@
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
 import { type SharedValue, scopesOf } from '#domain/admin/setup/shared-settings.ts';
+import { ENTRY_NAMES, isCommon, isShareable } from '#node/platform/config/declared-settings.ts';
 import { settingsText } from '#node/platform/config/edit-settings.ts';
-import { isShareable } from '#node/platform/config/editable-entries.ts';
 import { readCaFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import type { Progress } from './follow-shared.ts';
 import { comparableValue } from './host-parts.ts';
-import { ENTRY_NAMES, isCommon, valuesOf } from './settings-entries.ts';
+import { valuesOf } from './settings-entries.ts';
 import type { GatewayDifference, GatewaySettings, Overridden } from './settings-types.ts';
 
 export const reportSchema = z.object({

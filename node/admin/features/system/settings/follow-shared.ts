@@ -16,8 +16,8 @@ import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { SupervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { ENTRY_NAMES, isShareable } from '#node/platform/config/declared-settings.ts';
 import { settingsFileOf, settingsText } from '#node/platform/config/edit-settings.ts';
-import { isShareable } from '#node/platform/config/editable-entries.ts';
 import { settingsOfText } from '#node/platform/config/load-settings.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { readSharedFile, type SharedFile, sharedFileText } from '#node/platform/config/shared-file.ts';
@@ -26,7 +26,7 @@ import { execute, loadState } from '#node/storage/ledger/execute.ts';
 import { problemIn, type SettingsApplier, versionOf } from './apply-settings.ts';
 import { effectiveValue, unshareableBecause } from './host-parts.ts';
 import { isMember } from './plan-change.ts';
-import { ENTRY_NAMES, withoutPasswords } from './settings-entries.ts';
+import { withoutPasswords } from './settings-entries.ts';
 import type { ApplyState } from './settings-types.ts';
 
 /** How long a gateway waits for each other one, in case that one's admin server stays down. */

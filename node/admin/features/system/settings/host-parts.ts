@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
-import { isShareable } from '#node/platform/config/editable-entries.ts';
+import { isShareable } from '#node/platform/config/declared-settings.ts';
 import { isPlainObject, withEntry } from '#node/platform/config/entry-paths.ts';
 import { mergeShared, passwordTarget } from '#node/platform/config/merge-shared.ts';
 import { type Settings, settingsSchema } from '#node/platform/config/settings.ts';

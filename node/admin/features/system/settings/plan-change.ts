@@ -9,15 +9,15 @@ import {
 } from '#domain/admin/setup/shared-settings.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
+import { isCommon, isShareable } from '#node/platform/config/declared-settings.ts';
 import { type SettingsDraft, settingsText } from '#node/platform/config/edit-settings.ts';
-import { isShareable } from '#node/platform/config/editable-entries.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { isOffInDemoMode } from '#node/platform/config/merge-shared.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { readSharedFile } from '#node/platform/config/shared-file.ts';
 import { guardedDraft, guardSharedValue, withSettingsErrors } from './guarded-draft.ts';
 import { ownAddressIn, unshareableBecause } from './host-parts.ts';
-import { differenceOf, formatValue, isCommon, valuesOf, yamlOf } from './settings-entries.ts';
+import { differenceOf, formatValue, valuesOf, yamlOf } from './settings-entries.ts';
 import type { ScopedChange } from './settings-types.ts';
 
 export interface RequestedChange extends EntryChange {

@@ -8,12 +8,13 @@ import {
 } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
+import { ENTRY_NAMES, isCommon } from '#node/platform/config/declared-settings.ts';
 import { draftSettings, type SettingsDraft } from '#node/platform/config/edit-settings.ts';
 import { isPlainObject, withEntry } from '#node/platform/config/entry-paths.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
 import { effectiveValue, splitEntry, unshareableBecause } from './host-parts.ts';
-import { ENTRY_NAMES, formatValue, isCommon, valuesOf, writtenIn, yamlOf } from './settings-entries.ts';
+import { formatValue, valuesOf, writtenIn, yamlOf } from './settings-entries.ts';
 import type { ShareRow, ShareTarget } from './settings-types.ts';
 
 interface ShareDraft {

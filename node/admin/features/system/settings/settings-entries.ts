@@ -1,40 +1,17 @@
-/** The entries of `sealgate.yaml` as shown to operators, and the role that may change each. */
+/** The entries of `sealgate.yaml` as shown to operators. */
 
 import { parse, stringify } from 'yaml';
-import type { z } from 'zod';
 import type { ChangedEntry } from '#domain/admin/setup/settings-record.ts';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { parseQuantity } from '#domain/kernel/text/quantity.ts';
 import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
+import { ENTRY_NAMES, isShareable, managingRole } from '#node/platform/config/declared-settings.ts';
 import type { SettingsDraft } from '#node/platform/config/edit-settings.ts';
-import { isShareable, NETWORK_ENTRIES, SYSTEM_ENTRIES } from '#node/platform/config/editable-entries.ts';
 import { isPlainObject } from '#node/platform/config/entry-paths.ts';
 import { applicableValues, mergeShared } from '#node/platform/config/merge-shared.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import { settingsSchema } from '#node/platform/config/settings.ts';
-import type { ManagingRole, SettingsEntry } from './settings-types.ts';
-
-const managedBy = (names: readonly string[], role: ManagingRole): [string, ManagingRole][] =>
-  names.map((name) => [name, role]);
-
-export const MANAGING_ROLES: ReadonlyMap<string, ManagingRole> = new Map([
-  ...managedBy(NETWORK_ENTRIES, 'network'),
-  ...managedBy(SYSTEM_ENTRIES, 'system'),
-]);
-
-/** Whether it should normally be the same on all gateways. */
-export const isCommon = (name: string): boolean =>
-  isShareable(name) && !['service.interface', 'service.priority'].includes(name);
-
-/** An optional section counts as one entry, and so does a list. */
-function namesIn(schema: z.core.$ZodType, path: readonly string[]): string[] {
-  const { def } = (schema as z.core.$ZodTypes)._zod;
-  if (def.type === 'prefault') return namesIn(def.innerType, path);
-  if (def.type !== 'object') return [path.join('.')];
-  return Object.entries(def.shape).flatMap(([key, part]) => namesIn(part, [...path, key]));
-}
-
-export const ENTRY_NAMES: readonly string[] = namesIn(settingsSchema, []);
+import type { SettingsEntry } from './settings-types.ts';
 
 /** No entry holds a secret, but a URL may contain a password. */
 export const withoutPasswords = (text: string): string =>
@@ -111,7 +88,7 @@ export function entriesOf(
     const { value, isWritten, source } = lookup(name);
     return {
       ...{ name, value: formatValue(value), json: jsonOf(name, value) },
-      ...{ isWritten, keeper: MANAGING_ROLES.get(name) ?? null },
+      ...{ isWritten, keeper: managingRole(name) },
       ...{ source, isShareable: isShareable(name), defaultScope: defaultScope(name, source) },
       shared: values.filter((shared) => shared.name === name).map(({ scope, value }) => ({ scope, value })),
     };

@@ -1,18 +1,11 @@
 /** Which changes of settings can expose messages or passwords, and how they are shown to the approver. */
+
 import { parse } from 'yaml';
 import type { ApprovableAct } from '#domain/admin/approvals/approval-policy.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
+import { isHarmless } from '#node/platform/config/declared-settings.ts';
 import type { RequestedEntry } from './settings-types.ts';
-
-/** Limits and timing. Any other setting is guarded, including those that later versions add. */
-const HARMLESS = new Set(
-  `receive.sizeBytesMax receive.recipientsMax receive.connectionsMax receive.connectionsPerPeerMax receive.idleTimeoutMs
-  receive.receivedLinesMax receive.freeBytesMin send.perDestinationMax send.retryAfterMs send.lifetimeMs
-  send.delayNoticeAfterMs send.connectTimeoutMs send.idleTimeoutMs send.tlsReports protect.hideInternalHosts protect.workers
-  protect.mailTimeoutMs protect.workerMemoryMb protect.decisionsKeptDays protect.tracesKeptDays spool.shadow
-  spool.selfFenceGraceMs cluster.takeoverAfterMs send.tlsFallbackAfterMs timeZone`.split(/\s+/),
-);
 
 type Change = { readonly entries: readonly RequestedEntry[] };
 
@@ -34,7 +27,7 @@ function structureOf(yaml: string): unknown {
 
 export const settingsExposure = (act: ApprovableAct) =>
   exposure<Change>(act, {
-    when: ({ entries }) => entries.some(({ name }) => !HARMLESS.has(name)),
+    when: ({ entries }) => entries.some(({ name }) => !isHarmless(name)),
     before: (change, services) => valuesOf(change, services, 'before'),
     shows: async (change, services) => ({
       settings: change.entries.map(({ name }) => name).join(', '),

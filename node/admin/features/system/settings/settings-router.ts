@@ -15,8 +15,9 @@ import {
   read,
   router,
 } from '#node/admin/server/api/trpc.ts';
+import type { ManagingRole } from '#node/platform/config/editable.ts';
 import { settingsExposure } from './settings-exposure.ts';
-import type { ManagingRole, ShareTarget } from './settings-types.ts';
+import type { ShareTarget } from './settings-types.ts';
 
 const VALUE_CHARS_MAX = 100_000; // A thousand routes; the old and new values fit in one event.
 const ENTRIES_MAX = 100; // Enough for all changeable entries.

@@ -1,11 +1,14 @@
 /** Reads and changes `sealgate.yaml` and the cluster's shared settings for the admin server. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
 import type { SharedSettings } from '#domain/admin/setup/shared-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import { ENTRY_NAMES, managingRole } from '#node/platform/config/declared-settings.ts';
 import { canWriteSettings, draftSettings, settingsFileOf } from '#node/platform/config/edit-settings.ts';
+import type { ManagingRole } from '#node/platform/config/editable.ts';
 import { readYaml } from '#node/platform/config/read-yaml.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { SettingsError } from '#node/platform/config/settings-error.ts';
@@ -16,9 +19,8 @@ import { overriddenIn } from './compare-gateways.ts';
 import { guardMailboxes } from './guard-mailboxes.ts';
 import { effectiveValue } from './host-parts.ts';
 import { type ChangePlan, defaultScope, isMember, planChange, type RequestedChange } from './plan-change.ts';
-import { ENTRY_NAMES, entriesOf, MANAGING_ROLES, withoutPasswords } from './settings-entries.ts';
+import { entriesOf, withoutPasswords } from './settings-entries.ts';
 import type {
-  ManagingRole,
   Overridden,
   RequestedEntry,
   SettingsOutcome,
@@ -30,7 +32,7 @@ import { settingsSharing } from './share-settings.ts';
 function changeOf({ name, value, scope }: RequestedEntry): RequestedChange {
   if (!ENTRY_NAMES.includes(name))
     throw new AdminRefusal('unknown', `Unknown setting ${name}. Run "sealgate config" to list the settings.`);
-  if (!MANAGING_ROLES.has(name))
+  if (managingRole(name) === null)
     throw new AdminRefusal('not-allowed', `${name} can be changed only on the host, in sealgate.yaml.`);
   if (value?.includes('***@'))
     throw new AdminRefusal(
@@ -127,11 +129,11 @@ export function settingsService(
     ): Promise<SettingsOutcome> {
       const { role, entries, version } = request;
       const changes = entries.map(changeOf);
-      const forbidden = entries.find(({ name }) => MANAGING_ROLES.get(name) !== role);
+      const forbidden = entries.find(({ name }) => managingRole(name) !== role);
       if (forbidden)
         throw new AdminRefusal(
           'not-allowed',
-          `${forbidden.name} is managed by the ${MANAGING_ROLES.get(forbidden.name)} operator.`,
+          `${forbidden.name} is managed by the ${managingRole(forbidden.name)} operator.`,
         );
       const plan = await planOf(changes);
       if (version !== undefined && version !== versionOfPlan(plan))

@@ -1,8 +1,7 @@
 /** The settings in the admin API: the responding gateway's entries, changes to them, and how the gateways compare. */
-import type { ChangedEntry, LastChange } from '#domain/admin/setup/settings-record.ts';
 
-/** The role that may change an entry, besides the administrator. */
-export type ManagingRole = 'network' | 'system';
+import type { ChangedEntry, LastChange } from '#domain/admin/setup/settings-record.ts';
+import type { ManagingRole } from '#node/platform/config/editable.ts';
 
 export interface SettingsEntry {
   /** The dotted name, such as `web.port`. */

@@ -3,13 +3,13 @@ import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import { isShareable } from '#node/platform/config/declared-settings.ts';
 import {
   canWriteSettings,
   type SettingsDraft,
   settingsFileOf,
   settingsText,
 } from '#node/platform/config/edit-settings.ts';
-import { isShareable } from '#node/platform/config/editable-entries.ts';
 import { readSharedFile } from '#node/platform/config/shared-file.ts';
 import { retryFor } from '#node/platform/ipc/retry.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';

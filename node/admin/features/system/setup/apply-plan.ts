@@ -3,7 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
-import { WEBMAIL_POLICY_STREAM, webmailPolicyDecider } from '#domain/partners/webmail/webmail-policy.ts';
+import { webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
 import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
 import type { dkimService } from '#node/admin/features/mail/dkim/dkim-service.ts';
@@ -18,6 +18,7 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import {
   awaitReadModels,
   perform,
+  recordSetting,
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
@@ -109,8 +110,7 @@ async function rollBack(deps: ApplyDeps, { plan, ruleSet }: Planned, by: Actor):
   if (ruleSet) await perform(deps, ruleSetDecider, RULE_SET_STREAM, { type: 'UndoRuleBook' }, system());
   if (plan.webmailUrl) {
     const policy = { ...deps.models.webmail.policy, url: plan.webmailUrl.before };
-    const command = { type: 'SetWebmailPolicy', policy } as const;
-    await perform(deps, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, command, system());
+    await recordSetting(deps, webmailPolicySetting, policy, system());
   }
 }
 

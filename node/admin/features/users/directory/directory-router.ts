@@ -176,8 +176,4 @@ export const directoryRouter = router({
     past: true,
     discloses: 'nothing',
   }).query(({ ctx }) => ctx.services.directory.seats()),
-
-  limitSeats: change({ access: 'people', scope: 'gateway', discloses: 'nothing' })
-    .input(z.strictObject({ limit: z.number().int().min(1).nullable(), reason: optionalReason }))
-    .mutation(forwardTo((services) => services.directory.limitSeats)),
 });

@@ -4,7 +4,7 @@ import type { DirectoryNames, PersonFacts } from '#domain/policy/facts.ts';
 import { type UserCondition, userConditions } from '#domain/policy/user-conditions.ts';
 import type { GroupPath } from '#domain/users/nested-groups.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
-import { SEATS_STREAM, type Seats, seatsDecider } from '#domain/users/seats.ts';
+import type { Seats } from '#domain/users/seats.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -73,9 +73,6 @@ export function directoryService(
     certificates: (request: CertificatesRequest) => previewCertificates(deps, request, Date.now()),
     writeCertificates: writeCertificates.bind(null, deps),
     seats: async (): Promise<Seats> => people.seats(),
-    async limitSeats({ limit }: { limit: number | null }, by: Actor) {
-      await perform(deps, seatsDecider, SEATS_STREAM, { type: 'ChooseSeatLimit', limit }, by);
-    },
   };
 }
 

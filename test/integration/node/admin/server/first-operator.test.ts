@@ -10,10 +10,7 @@ import { operatorDecider, operatorStream } from '#domain/admin/operators/operato
 import { ROLE_SPLIT_STREAM, roleSplitDecider } from '#domain/admin/operators/role-split.ts';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
-import {
-  CONTACT_SETTINGS_STREAM,
-  contactSettingsDecider,
-} from '#domain/partners/contact/contact-settings.ts';
+import { contactSetting } from '#domain/partners/contact/contact-settings.ts';
 import { ensureFirstOperator } from '#node/admin/features/access/operators/first-operator.ts';
 import { passwordMatches } from '#node/admin/features/access/operators/password.ts';
 import { auditService } from '#node/admin/features/audit/log/audit-service.ts';
@@ -48,8 +45,8 @@ describe('a new gateway', () => {
   });
 
   it('has sending limits, which an upgraded gateway lacks', async () => {
-    const settings = foldStream(contactSettingsDecider, await ledger.readStream(CONTACT_SETTINGS_STREAM));
-    assert.deepEqual([settings.messagesPerHour, contactSettingsDecider.zero.messagesPerHour], [30, 0]);
+    const settings = foldStream(contactSetting, await ledger.readStream(contactSetting.stream));
+    assert.deepEqual([settings.messagesPerHour, contactSetting.zero.messagesPerHour], [30, 0]);
   });
 
   it('shows its log newest first, filtered, with no password hash', async () => {

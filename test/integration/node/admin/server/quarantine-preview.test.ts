@@ -1,8 +1,10 @@
 /** Who may preview a quarantined message, and that `protect` opens one only for a record, here on another gateway than the operator's. */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
 import { ROLES } from '#domain/admin/operators/role.ts';
+import { previewSetting } from '#domain/admin/settings/log-settings.ts';
 import { mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
 import { clusterQueue, serveQueueRequest } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { type LocalQueue, localQueue } from '#node/admin/features/mail/queue/local-queue.ts';
@@ -10,7 +12,7 @@ import { previewService } from '#node/admin/features/mail/queue/preview-service.
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import { perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
 import { scopesFor } from '#node/admin/server/rest/token-scope.ts';
 import { previewGate } from '#node/mail/protect/quarantine/preview-gate.ts';
 import { quarantineClient } from '#node/mail/protect/quarantine/quarantine-client.ts';
@@ -94,9 +96,9 @@ describe('the preview of a quarantined message', () => {
   });
 
   it('is off until it is turned on, and recorded only if the message can be opened', async (t) => {
-    const { service, by, holdId, damagedId, recorded } = await twoGateways(t);
+    const { service, by, holdId, damagedId, recorded, parts } = await twoGateways(t);
     await assert.rejects(service.show({ holdId }, by('anna')), /turned off/);
-    await service.configure({ enabled: true }, by('admin'));
+    await recordSetting(parts, previewSetting, true, by('admin'));
     await assert.rejects(service.show({ holdId: damagedId }, by('anna')), /damaged/);
     await assert.rejects(service.show({ holdId: holdId.slice(0, -1) }, by('anna')), { code: 'unknown' });
     await assert.rejects(service.show({ holdId, organisation: 'first' }, by('anna')), { code: 'unknown' });
@@ -109,7 +111,7 @@ describe('the preview of a quarantined message', () => {
     const { service, by, advance, holdId, otherId, record, quarantine, parts } = await twoGateways(t);
     const open = (requestId: string) => quarantine.preview({ holdId, requestId });
     await assert.rejects(open(await record(holdId)), /turned off/);
-    await service.configure({ enabled: true }, by('admin'));
+    await recordSetting(parts, previewSetting, true, by('admin'));
     await assert.rejects(open('never recorded'), REFUSED);
     await assert.rejects(open(await record(otherId)), REFUSED);
     await assert.rejects(open(await record(holdId, '')), REFUSED);

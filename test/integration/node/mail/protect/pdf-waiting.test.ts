@@ -12,12 +12,7 @@ import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
 import { LogError, type LogStatus } from '#consensus/event-log.ts';
-import {
-  DEFAULT_PDF_POLICY,
-  PDF_POLICY_STREAM,
-  type PdfPolicy,
-  pdfPolicyDecider,
-} from '#domain/partners/pdf/pdf-policy.ts';
+import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { NO_PDF_COMMANDS } from '#domain/partners/pdf/subject-commands.ts';
 import { type Outbox, openOutbox } from '#node/mail/protect/outbox/outbox.ts';
 import { type PdfPasswordPorts, pdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
@@ -135,8 +130,14 @@ after(async () => {
 
 async function setPolicy(change: Partial<PdfPolicy>): Promise<void> {
   const policy = { ...DEFAULT_PDF_POLICY, ...change };
-  const command = { type: 'SetPdfPolicy', policy, at: nowMs } as const;
-  await execute(gateway.ports.ledger, pdfPolicyDecider, PDF_POLICY_STREAM, command, meta({ atMs: nowMs }));
+  const command = { value: policy, at: nowMs };
+  await execute(
+    gateway.ports.ledger,
+    pdfPolicySetting,
+    pdfPolicySetting.stream,
+    command,
+    meta({ atMs: nowMs }),
+  );
   await feed();
 }
 

@@ -1,10 +1,7 @@
 /** Anyone can send a message whose Message-ID looks like a visitor's, and another firm's gateway makes real ones. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import {
-  CONTACT_SETTINGS_STREAM,
-  contactSettingsDecider,
-} from '#domain/partners/contact/contact-settings.ts';
+import { contactSetting } from '#domain/partners/contact/contact-settings.ts';
 import { visitorMessageId } from '#domain/policy/conversation-marks.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import { meta } from '../../../../support/node/pki/ca/scratch-gateway.ts';
@@ -27,15 +24,9 @@ it('overrides the rules for a reply only once visitors have been able to write',
   assert.equal(await isSentUnencrypted(), true);
 
   for (const uploadLinks of [true, false]) {
-    const settings = { ...contactSettingsDecider.zero, uploadLinks };
-    const command = { type: 'SetContactSettings', settings, at: Date.now() } as const;
-    await execute(
-      stage.gateway.ports.ledger,
-      contactSettingsDecider,
-      CONTACT_SETTINGS_STREAM,
-      command,
-      meta(),
-    );
+    const settings = { ...contactSetting.zero, uploadLinks };
+    const command = { value: settings, at: Date.now() };
+    await execute(stage.gateway.ports.ledger, contactSetting, contactSetting.stream, command, meta());
     await stage.refresh();
     assert.equal(await isSentUnencrypted(), false);
   }

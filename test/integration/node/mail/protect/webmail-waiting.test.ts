@@ -12,18 +12,9 @@ import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import pino from 'pino';
 import { LogError, type LogStatus } from '#consensus/event-log.ts';
-import {
-  DEFAULT_PDF_POLICY,
-  PDF_POLICY_STREAM,
-  type PdfPolicy,
-  pdfPolicyDecider,
-} from '#domain/partners/pdf/pdf-policy.ts';
+import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { currentAccount } from '#domain/partners/webmail/address-accounts.ts';
-import {
-  DEFAULT_WEBMAIL_POLICY,
-  WEBMAIL_POLICY_STREAM,
-  webmailPolicyDecider,
-} from '#domain/partners/webmail/webmail-policy.ts';
+import { DEFAULT_WEBMAIL_POLICY, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
 import { type MailDomainCommand, mailDomainDecider, mailDomainStream } from '#domain/users/mail-domain.ts';
 import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
@@ -71,8 +62,14 @@ async function feed(): Promise<void> {
 }
 
 async function setPolicy(change: Partial<PdfPolicy>): Promise<void> {
-  const command = { type: 'SetPdfPolicy', policy: { ...DEFAULT_PDF_POLICY, ...change }, at: nowMs } as const;
-  await execute(gateway.ports.ledger, pdfPolicyDecider, PDF_POLICY_STREAM, command, meta({ atMs: nowMs }));
+  const command = { value: { ...DEFAULT_PDF_POLICY, ...change }, at: nowMs };
+  await execute(
+    gateway.ports.ledger,
+    pdfPolicySetting,
+    pdfPolicySetting.stream,
+    command,
+    meta({ atMs: nowMs }),
+  );
   await feed();
 }
 
@@ -119,8 +116,8 @@ before(async () => {
   const added = { type: 'AddWebmailServer', name: 'dmz', server, at: AT } as const;
   await execute(ledger, webmailServerDecider, webmailServerStream('dmz'), added, meta());
   const policy = { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' };
-  const set = { type: 'SetWebmailPolicy', policy, at: AT } as const;
-  await execute(ledger, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, set, meta());
+  const set = { value: policy, at: AT };
+  await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, set, meta());
   await feed();
 });
 after(async () => {

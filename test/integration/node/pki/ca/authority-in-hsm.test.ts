@@ -13,7 +13,7 @@ import { fromBase64Url, toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/pki/keys/key-storage-policy.ts';
+import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import { handleSearch } from '#node/admin/features/pki/hsm-keys/find-handles.ts';
 import { toBuffer } from '#node/formats/crypto/cms/content.ts';
 import { openEnvelope } from '#node/formats/crypto/cms/open-envelope.ts';
@@ -51,8 +51,8 @@ before(async () => {
   token = hsmToken(pool, { pin: settings.pin, refused, ...limits });
   gateway = await scratchGateway(token);
   const choice = { authorities: true, signing: true, decryption: true, dkim: false, at: AT };
-  const command = { type: 'ChooseKeyResidence', ...choice } as const;
-  await execute(gateway.ports.ledger, keyResidenceDecider, KEY_RESIDENCE_STREAM, command, meta());
+  const command = { value: choice };
+  await execute(gateway.ports.ledger, keyStorageSetting, keyStorageSetting.stream, command, meta());
 });
 after(async () => {
   await gateway.stop();

@@ -8,7 +8,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import type { ExternalIssuer } from '#domain/pki/certificates/external-issuers.ts';
 import { keyRecordDecider, keyStream } from '#domain/pki/keys/key-record.ts';
-import { KEY_RESIDENCE_STREAM, keyResidenceDecider } from '#domain/pki/keys/key-storage-policy.ts';
+import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
@@ -223,13 +223,7 @@ describe('NDES', () => {
     });
     const { ledger } = withHsm.ports;
     const choice = { authorities: false, signing: true, decryption: true, dkim: false, at: 1 };
-    await execute(
-      ledger,
-      keyResidenceDecider,
-      KEY_RESIDENCE_STREAM,
-      { type: 'ChooseKeyResidence', ...choice },
-      meta(),
-    );
+    await execute(ledger, keyStorageSetting, keyStorageSetting.stream, { value: choice }, meta());
     const user = { name: NDES_USER.name, password: await withHsm.seal(NDES_USER.password) };
     for (const _ of ['enrolment', 'renewal']) {
       const result = await withHsm.ask({ ...issuer, user }, 'kim@example.org');

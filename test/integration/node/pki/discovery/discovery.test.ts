@@ -9,6 +9,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync, sign, X509Certificate } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { DAY_MS, HOUR_MS } from '#domain/kernel/time-units.ts';
+import { discoverySetting } from '#domain/pki/discovery/discovery-settings.ts';
 import { HTTPS_POINTER } from '#domain/pki/discovery/statement.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
@@ -20,7 +21,7 @@ import {
 import { publicationUpdater } from '#node/admin/features/pki/discovery/publish-statement.ts';
 import { domainKeysService } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
+import { awaitReadModels, recordSetting } from '#node/admin/server/api/service-deps.ts';
 import { firstUseHandler } from '#node/mail/protect/key-learning/trust-on-first-use.ts';
 import { domainKeyMergeRule } from '#node/mail/protect/offline/merge-domain-keys.ts';
 import type { Change, MergeLog } from '#node/mail/protect/offline/merge-rule.ts';
@@ -101,7 +102,7 @@ describe('domain key discovery', () => {
   it('looks up nothing until it is turned on, and never an excluded or own domain', async () => {
     await lookUp();
     const settings = { enabled: true, only: [], except: ['private.example'] };
-    await discovery.configure({ settings }, sender.by('cli'));
+    await recordSetting(sender.parts, discoverySetting, settings, sender.by('cli'));
     await lookUp('eve@private.example');
     await lookUp('alice@example.org');
     assert.deepEqual(outside.requests, []);

@@ -17,8 +17,7 @@ import { isImported, type KeyFacts, keyStream } from '#domain/pki/keys/key-recor
 import {
   HSM_OPENPGP_ALGORITHMS,
   type HsmOpenPgpAlgorithm,
-  KEY_RESIDENCE_STREAM,
-  keyResidenceDecider,
+  keyStorageSetting,
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { importCommand } from '#node/admin/cli/commands/hsm-import.ts';
 import {
@@ -91,13 +90,7 @@ async function choose(openpgp?: HsmOpenPgpAlgorithm, signing = false): Promise<v
     dkim: false,
     ...(openpgp && { openpgp }),
   };
-  await perform(
-    parts,
-    keyResidenceDecider,
-    KEY_RESIDENCE_STREAM,
-    { type: 'ChooseKeyResidence', ...choice },
-    by(),
-  );
+  await perform(parts, keyStorageSetting, keyStorageSetting.stream, { value: choice }, by());
 }
 
 async function create(address: string, technology: 'smime' | 'openpgp' = 'openpgp'): Promise<void> {
@@ -184,7 +177,7 @@ describe('a policy from before OpenPGP keys could be in an HSM', () => {
     await create('olga@example.org');
     const { keyId, resident } = keyOf('olga@example.org');
     assert.equal(resident, undefined);
-    for (const stream of [KEY_RESIDENCE_STREAM, keyStream(keyId)])
+    for (const stream of [keyStorageSetting.stream, keyStream(keyId)])
       for (const event of await parts.ledger.readStream(stream)) assert.ok(formatOf(event)! < 4);
     await choose();
   });

@@ -1,12 +1,15 @@
 /** The real user directory without a log, for admin API tests. */
+
 import type { NewEvent } from '#consensus/event-log.ts';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
+import { seatLimitSetting } from '#domain/users/seats.ts';
 import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { userView } from '#node/admin/features/users/directory/directory-service.ts';
 import { importFile } from '#node/admin/features/users/directory/import-file.ts';
 import { readRows } from '#node/admin/features/users/directory/read-list.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { rowsOf } from '#node/admin/server/api/read-table.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { DirectoryProjection } from '#projections/directory.ts';
@@ -30,10 +33,12 @@ const LACKING = {
   refused: NOBODY,
 };
 
-export function demoDirectory(done: (name: string, by: Actor) => void): DirectoryService {
+export function demoDirectory(
+  done: (name: string, by: Actor) => void,
+  logSettings: AdminServices['logSettings'],
+): DirectoryService {
   const directory = new DirectoryProjection();
   const models = { directory, directories: new DirectoriesProjection(), policy: new PolicyProjection() };
-  let limit: number | null = null;
   const record = (list: string, command: Parameters<typeof peopleListDecider.decide>[0]): void => {
     const before = directory.list(list)?.state ?? peopleListDecider.zero;
     const decision = peopleListDecider.decide(command, before);
@@ -98,10 +103,6 @@ export function demoDirectory(done: (name: string, by: Actor) => void): Director
       done(`write certificates${alsoSmime ? ' for Outlook' : ''}`, by);
       return { ...LACKING, refused: { count: 1, first: ['bert@example.org: no right to write'] } };
     },
-    seats: async () => ({ taken: 3, limit }),
-    async limitSeats(request, by) {
-      limit = request.limit;
-      done('limit seats', by);
-    },
+    seats: async () => ({ taken: 3, limit: await logSettings.get(seatLimitSetting) }),
   };
 }

@@ -1,4 +1,6 @@
 /** Domain key discovery with sample data: one published domain, and a partner whose signing key has changed. */
+
+import { discoverySetting } from '#domain/pki/discovery/discovery-settings.ts';
 import type {
   DiscoveryService,
   DiscoveryState,
@@ -6,6 +8,7 @@ import type {
   DomainStatementRow,
 } from '#node/admin/features/pki/discovery/discovery-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { AdminServices } from '#node/admin/server/api/context.ts';
 
 const statement = (digits: string): DomainStatementRow => ({
   issuedAtMs: Date.UTC(2026, 10, 2),
@@ -27,10 +30,12 @@ const publication = (domain: string): DomainPublicationRow => ({
   dnssecRecords: [`${'7e'.repeat(28)}._smimecert.${domain}. 3600 IN SMIMEA 3 0 0 ${'3082'.repeat(400)}`],
 });
 
-export function demoDiscovery(done: (name: string, by: Actor) => void): DiscoveryService {
+export function demoDiscovery(
+  done: (name: string, by: Actor) => void,
+  logSettings: AdminServices['logSettings'],
+): DiscoveryService {
   const partner = { domain: 'partner.example', via: 'https', isCovered: true } as const;
-  let state: DiscoveryState = {
-    settings: { enabled: true, only: [], except: ['private.example'] },
+  let state: Omit<DiscoveryState, 'settings'> = {
     hasKeyServer: true,
     published: [publication('example.org')],
     unpublished: ['example.net'],
@@ -46,11 +51,7 @@ export function demoDiscovery(done: (name: string, by: Actor) => void): Discover
     return row;
   }
   return {
-    state: async () => state,
-    async configure({ settings }, by) {
-      done(`discover ${settings.only.join() || 'all'}`, by);
-      state = { ...state, settings };
-    },
+    state: async () => ({ ...state, settings: await logSettings.get(discoverySetting) }),
     async publish({ domain }, by) {
       done(`publish the keys of ${domain}`, by);
       return setPublication(publication(domain));

@@ -55,6 +55,7 @@ import { demoImports } from './demo-imports.ts';
 import { demoIssuance } from './demo-issuance.ts';
 import { demoIssuers } from './demo-issuers.ts';
 import { demoKeySearch } from './demo-key-search.ts';
+import { demoLogSettings } from './demo-log-settings.ts';
 import { demoMachine } from './demo-machine.ts';
 import { demoNotices } from './demo-notices.ts';
 import { demoPast } from './demo-past.ts';
@@ -420,6 +421,7 @@ function brought(state: DemoState): DemoState {
 
 export function demoPorts(state: DemoState): AdminServices {
   const done = (name: string, by: Actor): void => void state.commands.push({ name, by });
+  const logSettings = demoLogSettings(done);
   const known = <T>(value: T | undefined): T => {
     if (value === undefined) throw new AdminRefusal('unknown', 'no such thing');
     return value;
@@ -588,6 +590,7 @@ export function demoPorts(state: DemoState): AdminServices {
     timeStamps: demoTimeStamps(NOW, done),
     ...demoSms(NOW, done),
     ...demoErasure(NOW, done),
+    logSettings,
     preview: demoPreviews(state.held, done),
     ediscovery: { begin: async () => ({ jobId: '' }), decrypt: async () => [], finish: async () => {} },
     backups: demoBackups(NOW, done),
@@ -716,8 +719,6 @@ export function demoPorts(state: DemoState): AdminServices {
           page,
           pageRows,
         ),
-      ownerNotices: async () => ({ wanted: true }),
-      chooseOwnerNotices: async ({ wanted }, by) => done(`owner notices ${wanted}`, by),
       recoverable: async ({ address }) => demoRecoverable(NOW, address),
       recover: async (_request, by) => {
         done('recover', by);
@@ -762,12 +763,12 @@ export function demoPorts(state: DemoState): AdminServices {
       },
     },
     keySearch: demoKeySearch(done),
-    discovery: demoDiscovery(done),
+    discovery: demoDiscovery(done, logSettings),
     tlsOut: demoTlsOut,
     ...demoCloud(done),
     scanners: demoScanners,
     devices: demoDevices(done),
-    directory: demoDirectory(done),
+    directory: demoDirectory(done, logSettings),
     directories: demoDirectories(done),
     deputies: {
       list: async () => state.deputies,

@@ -1,4 +1,4 @@
-/** A preview with hostile text, and its setting, for admin API tests. */
+/** A preview with hostile text, for admin API tests. */
 import type { MessagePreview, PreviewPart } from '#domain/mail/message-preview.ts';
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -34,17 +34,11 @@ export function demoPreviews(
   held: readonly HeldRow[],
   done: (name: string, by: Actor) => void,
 ): AdminServices['preview'] {
-  let enabled = false;
   return {
-    settings: async () => ({ enabled }),
     async target({ holdId }) {
       const row = held.find((item) => item.holdId === holdId);
       if (!row) throw new AdminRefusal('unknown', 'This message is not in quarantine.');
       return row;
-    },
-    async configure(settings, by) {
-      ({ enabled } = settings);
-      done('setPreview', by);
     },
     async show(_, by) {
       done('preview', by);

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { type PdfAccessEvent, pdfAccessDecider } from '#domain/partners/pdf/pdf-access.ts';
 import { type PdfAddressEvent, pdfAddressDecider } from '#domain/partners/pdf/pdf-address.ts';
 import { type PdfInvitationEvent, pdfInvitationDecider } from '#domain/partners/pdf/pdf-invitation.ts';
-import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
+import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import {
   EMPTY_TEMPLATE,
   type TemplateRecord,
@@ -114,7 +114,7 @@ describe('an IP address that guesses passwords', () => {
 });
 
 describe('the PDF mail policy', () => {
-  const { given } = specification(pdfPolicyDecider);
+  const { given } = specification(pdfPolicySetting);
   const policy = (change: Partial<PdfPolicy>): PdfPolicy => ({ ...DEFAULT_PDF_POLICY, ...change });
   it('defaults to 80-bit passwords per pair, which are sent to the sender', () => {
     const { passwordPer, bits, delivery, encryption, subject } = given().state();
@@ -125,36 +125,33 @@ describe('the PDF mail policy', () => {
   });
   it('is set as a whole, and never below 80 bits', () => {
     const words = policy({ form: 'words' });
+    given().when({ value: words, at: 1 }).records({ type: 'PdfPolicySet', policy: words, at: 1 });
     given()
-      .when({ type: 'SetPdfPolicy', policy: words, at: 1 })
-      .records({ type: 'PdfPolicySet', policy: words, at: 1 });
-    given()
-      .when({ type: 'SetPdfPolicy', policy: policy({ bits: 79 }), at: 1 })
+      .when({ value: policy({ bits: 79 }), at: 1 })
       .refuses('malformed');
-    given().when({ type: 'SetPdfPolicy', policy: DEFAULT_PDF_POLICY, at: 1 }).recordsNothing();
+    given().when({ value: DEFAULT_PDF_POLICY, at: 1 }).recordsNothing();
   });
   it('generates no password that an AES-128 reader would truncate', () => {
     given()
-      .when({ type: 'SetPdfPolicy', policy: policy({ encryption: 'aes-128', bits: 160 }), at: 1 })
+      .when({ value: policy({ encryption: 'aes-128', bits: 160 }), at: 1 })
       .refuses('too-many-bits-for-aes-128');
   });
   it('allows registration only with a portal or webmail, and a messenger only with an address', () => {
     given()
-      .when({ type: 'SetPdfPolicy', policy: policy({ selfRegistration: true }), at: 1 })
+      .when({ value: policy({ selfRegistration: true }), at: 1 })
       .refuses('registration-needs-portal');
     given()
       .when({
-        type: 'SetPdfPolicy',
-        policy: policy({ selfRegistration: true }),
+        value: policy({ selfRegistration: true }),
         hasWebmail: true,
         at: 1,
       })
       .records({ type: 'PdfPolicySet', policy: policy({ selfRegistration: true }), at: 1 });
     given()
-      .when({ type: 'SetPdfPolicy', policy: policy({ delivery: 'messenger' }), at: 1 })
+      .when({ value: policy({ delivery: 'messenger' }), at: 1 })
       .refuses('messenger-needs-address');
     given()
-      .when({ type: 'SetPdfPolicy', policy: policy({ portalUrl: 'javascript:alert(1)' }), at: 1 })
+      .when({ value: policy({ portalUrl: 'javascript:alert(1)' }), at: 1 })
       .refuses('malformed');
   });
 });

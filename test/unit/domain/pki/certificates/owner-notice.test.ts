@@ -1,6 +1,6 @@
 /** Notices to owners about their certificates, sent once per stage. */
 import { it } from 'node:test';
-import { ownerNoticeDecider } from '#domain/pki/certificates/owner-notice.ts';
+import { ownerNoticeDecider, ownerNoticesSetting } from '#domain/pki/certificates/owner-notice.ts';
 import { specification } from '../../specification.ts';
 
 const { given } = specification(ownerNoticeDecider);
@@ -22,8 +22,13 @@ it('is recorded once for each stage', () => {
 
 it('is not recorded when it is disabled', () => {
   const off = { type: 'OwnerNoticesChosen', wanted: false, at: 1 } as const;
-  given().when({ type: 'ChooseOwnerNotices', wanted: true, at: 1 }).recordsNothing();
-  given().when({ type: 'ChooseOwnerNotices', wanted: false, at: 1 }).records(off);
+  const setting = specification(ownerNoticesSetting);
+  setting.given().when({ value: true, at: 1 }).recordsNothing();
+  setting.given().when({ value: false, at: 1 }).records(off);
+  setting
+    .given(off, { type: 'OwnersTold', things: [early], at: 2 })
+    .when({ value: false, at: 3 })
+    .recordsNothing();
   given(off)
     .when({ type: 'TellOwners', things: [early], at: 2 })
     .recordsNothing();

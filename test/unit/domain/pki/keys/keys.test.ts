@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { encodeEvent } from '#domain/kernel/decider.ts';
 import { type KeyEvent, type KeyFacts, keyRecordDecider } from '#domain/pki/keys/key-record.ts';
-import { isMadeInHsm, keyResidenceDecider } from '#domain/pki/keys/key-storage-policy.ts';
+import { isMadeInHsm, keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import {
   type PartnerKeyEvent,
   type PartnerKeyFacts,
@@ -101,18 +101,14 @@ describe('a key record', () => {
 });
 
 describe('the storage location for new keys', () => {
-  const { given } = specification(keyResidenceDecider);
+  const { given } = specification(keyStorageSetting);
   const recommended = { authorities: true, signing: true, decryption: false, dkim: false };
   it('is the log by default', () => {
     given()
-      .when({
-        type: 'ChooseKeyResidence',
-        ...{ authorities: false, signing: false, decryption: false, dkim: false },
-        at: 1,
-      })
+      .when({ value: { authorities: false, signing: false, decryption: false, dkim: false }, at: 1 })
       .recordsNothing();
     given()
-      .when({ type: 'ChooseKeyResidence', ...recommended, at: 1 })
+      .when({ value: recommended, at: 1 })
       .records({ type: 'KeyResidenceChosen', ...recommended, at: 1 });
   });
   it('treats a key that both signs and decrypts as a decryption key', () => {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
   DEFAULT_KEY_SEARCH,
-  keySearchDecider,
   keySearchSchema,
+  keySearchSetting,
   sourcesFor,
 } from '#domain/pki/partners/key-search.ts';
 
@@ -18,8 +18,8 @@ const search = keySearchSchema.parse({
   never: ['secret.gov.example', 'boss@partner.example'],
 });
 const set = (given: unknown) => {
-  const command = { type: 'SetKeySearch', search: given as typeof search, at: 1 } as const;
-  return keySearchDecider.decide(command, DEFAULT_KEY_SEARCH);
+  const command = { value: given as typeof search, at: 1 };
+  return keySearchSetting.decide(command, DEFAULT_KEY_SEARCH);
 };
 
 describe('the sources of a key lookup', () => {
@@ -58,7 +58,7 @@ describe('a list of key servers', () => {
   it('is recorded once', () => {
     const done = set(search);
     assert.equal(done.kind === 'accepted' && done.events.length, 1);
-    const again = keySearchDecider.decide({ type: 'SetKeySearch', search, at: 2 }, search);
+    const again = keySearchSetting.decide({ value: search, at: 2 }, search);
     assert.deepEqual(again, { kind: 'accepted', events: [] });
   });
 });

@@ -1,23 +1,18 @@
 /** The `sealgate.yaml` entries in the admin UI, and the answers given at first run. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import {
-  ENTRY_NAMES,
-  entriesOf,
-  MANAGING_ROLES,
-} from '#node/admin/features/system/settings/settings-entries.ts';
+import { entriesOf } from '#node/admin/features/system/settings/settings-entries.ts';
 import { settingsFromAnswers } from '#node/admin/features/system/setup/answer-settings.ts';
 import { createFinding, type Finding } from '#node/admin/features/system/setup/findings.ts';
+import { ENTRY_NAMES, managingRole } from '#node/platform/config/declared-settings.ts';
 import { adminTexts } from '../../../../support/admin-texts.ts';
 
 const texts = adminTexts('en');
 
 describe('the entries that operators may change', () => {
-  it('exist in the file, and each has a description in the admin UI', () => {
-    for (const name of MANAGING_ROLES.keys()) {
-      assert.ok(ENTRY_NAMES.includes(name), name);
+  it('each have a description in the admin UI', () => {
+    for (const name of ENTRY_NAMES.filter(managingRole))
       assert.ok(texts.settings.does[name.replaceAll('.', '_')], name);
-    }
   });
 
   it('have a label, like all other entries', () => {

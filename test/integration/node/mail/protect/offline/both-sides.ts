@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { pdfInvitationDecider, pdfInvitationStream } from '#domain/partners/pdf/pdf-invitation.ts';
 import { currentPassword, pdfPairDecider, pdfPairStream } from '#domain/partners/pdf/pdf-pair.ts';
-import { pdfPolicyDecider } from '#domain/partners/pdf/pdf-policy.ts';
+import { pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { executeErasure } from '#node/admin/features/users/erasure/erase.ts';
 import { logIn } from '#node/partners/pdf-passwords/pair-login.ts';
 import {
@@ -19,7 +19,7 @@ import type { CutPair } from '../../../../../support/node/mail/protect/offline/c
 export type Side = 'voter' | 'standby';
 
 export const SENDER = 'alice@example.org';
-const POLICY = pdfPolicyDecider.zero;
+const POLICY = pdfPolicySetting.zero;
 
 export function bothSides(pair: CutPair) {
   const meta = () => pair.real.by('cli');

@@ -3,20 +3,11 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import {
-  DEFAULT_PDF_POLICY,
-  PDF_POLICY_STREAM,
-  type PdfPolicy,
-  pdfPolicyDecider,
-} from '#domain/partners/pdf/pdf-policy.ts';
+import { DEFAULT_PDF_POLICY, type PdfPolicy, pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
 import { currentAccount } from '#domain/partners/webmail/address-accounts.ts';
 import { messageStatusDecider, messageStatusStream } from '#domain/partners/webmail/message-status.ts';
 import { streamOfAccount, type WebmailAccount } from '#domain/partners/webmail/webmail-account.ts';
-import {
-  DEFAULT_WEBMAIL_POLICY,
-  WEBMAIL_POLICY_STREAM,
-  webmailPolicyDecider,
-} from '#domain/partners/webmail/webmail-policy.ts';
+import { DEFAULT_WEBMAIL_POLICY, webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
 import { webmailServerDecider, webmailServerStream } from '#domain/partners/webmail/webmail-server.ts';
 import { openWithPassword } from '#node/formats/crypto/password-lock.ts';
 import { issueCode, verifyCode } from '#node/mail/protect/codes/one-time-codes.ts';
@@ -92,16 +83,16 @@ before(async () => {
   const add = { type: 'AddWebmailServer', name: 'dmz', server, at: nowMs() } as const;
   await execute(ledger, webmailServerDecider, webmailServerStream('dmz'), add, by());
   const policy = { ...DEFAULT_WEBMAIL_POLICY, url: 'https://mail.example.org/' };
-  const set = { type: 'SetWebmailPolicy', policy, at: nowMs() } as const;
-  await execute(ledger, webmailPolicyDecider, WEBMAIL_POLICY_STREAM, set, by());
+  const set = { value: policy, at: nowMs() };
+  await execute(ledger, webmailPolicySetting, webmailPolicySetting.stream, set, by());
 });
 after(() => pair?.stop());
 
 /** Sets the policy, and returns a new recipient. */
 async function begin(selfRegistration: boolean, more: Partial<PdfPolicy> = {}): Promise<string> {
   const policy = { ...DEFAULT_PDF_POLICY, selfRegistration, ...more };
-  const command = { type: 'SetPdfPolicy', policy, hasWebmail: true, at: pair.voter.nowMs() } as const;
-  await execute(pair.voter.ledger, pdfPolicyDecider, PDF_POLICY_STREAM, command, by());
+  const command = { value: policy, hasWebmail: true, at: pair.voter.nowMs() };
+  await execute(pair.voter.ledger, pdfPolicySetting, pdfPolicySetting.stream, command, by());
   await publish('voter');
   await publish('standby'); // Discards what earlier tests left in its queue.
   return `client-${++serial}@partner.example`;

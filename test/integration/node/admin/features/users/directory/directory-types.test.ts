@@ -3,12 +3,14 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { RULE_SET_STREAM, ruleSetDecider } from '#domain/policy/rule-set-record.ts';
+import { seatLimitSetting } from '#domain/users/seats.ts';
 import type { DirectoryService } from '#node/admin/features/users/directory/directory-service.ts';
 import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
-import { perform } from '#node/admin/server/api/service-deps.ts';
+import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
 import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
 import { allowedRanges } from '#node/platform/fetch/address-guard.ts';
 import { searchDirectory } from '#node/platform/fetch/directory.ts';
@@ -120,7 +122,7 @@ describe('the user directory', () => {
   });
 
   it('counts seats against their limit', async () => {
-    await directory.limitSeats({ limit: 5 }, stage.by('uwe'));
+    await recordSetting(stage.parts, seatLimitSetting, 5, stage.by('uwe'));
     assert.deepEqual(await directory.seats(), { taken: 0, limit: 5 });
   });
 

@@ -1,0 +1,56 @@
+/**
+ * The settings in the event log. Their procedures, audit rows, sections in `sealgate apply` and switches are derived from
+ * this list. Declare a new one here, unless its type belongs to a lower layer.
+ */
+import { z } from 'zod';
+import { stampIntervalSetting } from '#domain/admin/audit/checkpoint-stamp.ts';
+import { defineSetting } from '#domain/kernel/setting.ts';
+import { mailChecksSetting } from '#domain/mail/dkim/mail-checks.ts';
+import { contactSetting } from '#domain/partners/contact/contact-settings.ts';
+import { pdfPolicySetting } from '#domain/partners/pdf/pdf-policy.ts';
+import { smsSetting } from '#domain/partners/sms/sms-settings.ts';
+import { webmailPolicySetting } from '#domain/partners/webmail/webmail-policy.ts';
+import { ownerNoticesSetting } from '#domain/pki/certificates/owner-notice.ts';
+import { discoverySetting } from '#domain/pki/discovery/discovery-settings.ts';
+import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
+import { keySearchSetting } from '#domain/pki/partners/key-search.ts';
+import { seatLimitSetting } from '#domain/users/seats.ts';
+
+/** Whether operators with the permission may preview quarantined messages. */
+export const previewSetting = defineSetting({
+  name: 'quarantinePreview',
+  stream: 'quarantine-preview',
+  event: 'QuarantinePreviewSet',
+  field: 'enabled',
+  schema: z.boolean(),
+  initial: false,
+  admin: {
+    read: { name: 'queue.previewSettings', access: 'queue', scope: 'organisation' },
+    change: {
+      name: 'queue.setPreview',
+      access: 'administrator',
+      needsReason: true,
+      dangerous: true,
+      tokens: true,
+      exposes: 'preview-message',
+      harmless: 'unless-turned-on',
+    },
+    page: 'quarantine',
+    audit: 'row-if-changed',
+  },
+});
+
+export const LOG_SETTINGS = [
+  contactSetting,
+  discoverySetting,
+  keySearchSetting,
+  keyStorageSetting,
+  mailChecksSetting,
+  ownerNoticesSetting,
+  pdfPolicySetting,
+  previewSetting,
+  seatLimitSetting,
+  smsSetting,
+  stampIntervalSetting,
+  webmailPolicySetting,
+] as const;

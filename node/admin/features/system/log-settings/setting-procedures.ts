@@ -1,0 +1,145 @@
+/** Derives the procedures that the settings in the event log declare, and adds each to the router of its topic. */
+import type {
+  AnyTRPCProcedure,
+  AnyTRPCRouter,
+  TRPCMutationProcedure,
+  TRPCQueryProcedure,
+} from '@trpc/server';
+import { z } from 'zod';
+import type { ApprovableAct } from '#domain/admin/approvals/approval-policy.ts';
+import { LOG_SETTINGS } from '#domain/admin/settings/log-settings.ts';
+import {
+  type ChangeProcedure,
+  type DeclaredSetting,
+  type ReadProcedure,
+  type Setting,
+  toFields,
+} from '#domain/kernel/setting.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
+import type { AdminServices } from '#node/admin/server/api/context.ts';
+import { exposure } from '#node/admin/server/api/exposure.ts';
+import type { Exposure, ProcedureMeta } from '#node/admin/server/api/procedure-meta.ts';
+import { actorOf, change, optionalReason, read, reason } from '#node/admin/server/api/trpc.ts';
+
+type Access = Pick<ProcedureMeta, 'access' | 'roles' | 'alsoIn'>;
+type Read = ReadProcedure & Access;
+type Change = ChangeProcedure & Access & { readonly exposes?: ApprovableAct };
+
+/** `domain/` does not know the names of areas and roles. Assigning the list to this type checks them. */
+type CheckedSetting = Setting<unknown> & {
+  readonly admin: DeclaredSetting<unknown>['admin'] & { readonly read?: Read; readonly change?: Change };
+};
+const SETTINGS: readonly CheckedSetting[] = LOG_SETTINGS;
+
+type LogSetting = (typeof LOG_SETTINGS)[number];
+type Fields<Declared extends LogSetting, Value> = { [Field in Declared['field'] & string]: Value };
+type InputSchema<Declared extends LogSetting> = Declared['admin'] extends { change: { input: infer Input } }
+  ? Input
+  : Declared['schema'];
+type Reason<Declared extends LogSetting> = Declared['admin'] extends { change: { needsReason: true } }
+  ? { reason: string }
+  : { reason?: string | undefined };
+
+type Handler<Request> = (services: AdminServices) => (request: Request, by: Actor) => Promise<void>;
+
+/** The changes that depend on other state. Their feature's service checks or completes the value, and records it. */
+const OWN_HANDLERS: Readonly<Record<string, Handler<never>>> = {
+  checkpointStamps: (services) => services.checkpointStamps.choose,
+  contact: (services) => services.contact.setSettings,
+  pdfPolicy: (services) => services.pdf.setPolicy,
+  webmailPolicy: (services) => services.webmail.setPolicy,
+} satisfies {
+  [Declared in LogSetting as Declared['name']]?: Handler<Fields<Declared, z.output<InputSchema<Declared>>>>;
+};
+
+function readProcedure(setting: Setting<unknown>, { name: _name, ...access }: Read): AnyTRPCProcedure {
+  return read({ scope: 'gateway', ...access, past: true, discloses: 'nothing' }).query(async ({ ctx }) =>
+    toFields(setting.field, await ctx.services.logSettings.get(setting)),
+  );
+}
+
+function guard(
+  setting: Setting<unknown>,
+  field: string,
+  act: ApprovableAct,
+  harmless: Change['harmless'],
+): ApprovableAct | Exposure {
+  if (harmless === undefined) return act;
+  if (harmless === 'unless-turned-on')
+    return exposure<Record<string, unknown>>(act, {
+      when: async (input, { logSettings }) => Boolean(input[field]) && !(await logSettings.get(setting)),
+    });
+  return exposure<object>(act, {
+    before: async (_, { logSettings }) => toFields(field, await logSettings.get(setting)),
+    harmless: harmless.map((key) => `${field}.${key}`),
+  });
+}
+
+function changeProcedure(setting: Setting<unknown>, declared: Change): AnyTRPCProcedure {
+  const { field } = setting;
+  if (field === null) throw new Error(`${declared.name} needs a setting with a field`);
+  const { name: _name, input: schema = setting.schema, needsReason, exposes, harmless, ...access } = declared;
+  const shape: Record<string, z.ZodType> = { [field]: schema, reason: needsReason ? reason : optionalReason };
+  return change({
+    ...access,
+    scope: 'gateway',
+    discloses: 'nothing',
+    ...(exposes && { exposes: guard(setting, field, exposes, harmless) }),
+  })
+    .input(z.strictObject(shape))
+    .mutation(({ ctx, input }) => {
+      const by = actorOf(ctx, String(input.reason));
+      const handler = OWN_HANDLERS[setting.name];
+      // The cast is safe: the type of OWN_HANDLERS matches each handler with its setting's input.
+      return handler
+        ? handler(ctx.services)(toFields(field, input[field]) as never, by)
+        : ctx.services.logSettings.set(setting, input[field], by);
+    });
+}
+
+function derivedProcedures(setting: CheckedSetting): (readonly [name: string, AnyTRPCProcedure])[] {
+  const { read, change } = setting.admin;
+  return [
+    ...(read ? [[read.name, readProcedure(setting, read)] as const] : []),
+    ...(change ? [[change.name, changeProcedure(setting, change)] as const] : []),
+  ];
+}
+
+/** The name of a setting's procedure within the topic, or never if it has none there. */
+type NameIn<Topic, Declared extends LogSetting, Kind extends string> =
+  Declared['admin'] extends Record<Kind, { name: `${Topic & string}.${infer Name}` }> ? Name : never;
+
+type Query<Input, Output> = TRPCQueryProcedure<{ input: Input; output: Output; meta: ProcedureMeta }>;
+type Mutation<Input, Output> = TRPCMutationProcedure<{ input: Input; output: Output; meta: ProcedureMeta }>;
+
+type SettingProcedures<Topic> = {
+  [Declared in LogSetting as NameIn<Topic, Declared, 'read'>]: Query<
+    void,
+    Fields<Declared, Declared['zero']>
+  >;
+} & {
+  [Declared in LogSetting as NameIn<Topic, Declared, 'change'>]: Mutation<
+    Fields<Declared, z.input<InputSchema<Declared>>> & Reason<Declared>,
+    void
+  >;
+};
+
+type WithSettings<Topics extends Record<string, AnyTRPCRouter>> = {
+  [Topic in keyof Topics]: Topics[Topic]['_def']['record'] & SettingProcedures<Topic>;
+};
+
+export function withSettingProcedures<Topics extends Record<string, AnyTRPCRouter>>(
+  topics: Topics,
+): WithSettings<Topics> {
+  const records: Record<string, Record<string, AnyTRPCProcedure>> = Object.fromEntries(
+    Object.entries(topics).map(([topic, router]) => [topic, { ...router._def.record }]),
+  );
+  for (const [fullName, procedure] of SETTINGS.flatMap(derivedProcedures)) {
+    const [topic = '', name = ''] = fullName.split('.');
+    const record = records[topic];
+    if (record === undefined || name in record)
+      throw new Error(`${fullName} must be a new name in an existing topic`);
+    record[name] = procedure;
+  }
+  return records as WithSettings<Topics>;
+}
