@@ -5,12 +5,15 @@
  */
 import ts from 'typescript';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
-import type { AnswerSchemas } from '#node/admin/server/rest/openapi-document.ts';
+import { type AnswerSchemas, COMPONENTS } from '#node/admin/server/rest/openapi-document.ts';
 import { isOpenToTokens } from '#node/admin/server/rest/token-scope.ts';
 import { wireSchemas } from './wire-schemas.ts';
 
 const ROUTER_FILE = 'node/admin/server/admin-router.ts';
 const LINE_CHARS_MAX = 200; // Most fields fit on a line with their description, so a changed field is a changed line.
+
+/** Generated clients use component names, so a response keeps its published name although its type is now derived. */
+const PUBLISHED_RESPONSES: Readonly<Record<string, string>> = { 'queue.previewSettings': 'PreviewSettings' };
 
 function buildSchemas(): AnswerSchemas {
   const { config } = ts.readConfigFile('tsconfig.json', ts.sys.readFile);
@@ -27,7 +30,12 @@ function buildSchemas(): AnswerSchemas {
       .reduce((type, step) => checker.getTypeOfSymbol(type.getProperty(step)!), router);
   const names = ADMIN_PROCEDURES.filter(isOpenToTokens).map(({ name }) => name);
   const answers = Object.fromEntries(names.sort().map((name) => [name, toSchema(responseType(name), name)]));
-  return { answers, components: components() };
+  const named = Object.entries(components());
+  for (const [procedure, name] of Object.entries(PUBLISHED_RESPONSES)) {
+    named.push([name, answers[procedure]!]);
+    answers[procedure] = { $ref: `${COMPONENTS}${name}` };
+  }
+  return { answers, components: Object.fromEntries(named.sort(([a], [b]) => (a < b ? -1 : 1))) };
 }
 
 /** JSON with short values on one line. */

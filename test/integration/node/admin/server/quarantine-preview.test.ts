@@ -108,7 +108,7 @@ describe('the preview of a quarantined message', () => {
   });
 
   it('leaves protect once for each recent record of that message with a reason', async (t) => {
-    const { service, by, advance, holdId, otherId, record, quarantine, parts } = await twoGateways(t);
+    const { by, advance, holdId, otherId, record, quarantine, parts } = await twoGateways(t);
     const open = (requestId: string) => quarantine.preview({ holdId, requestId });
     await assert.rejects(open(await record(holdId)), /turned off/);
     await recordSetting(parts, previewSetting, true, by('admin'));
