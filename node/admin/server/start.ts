@@ -9,12 +9,12 @@ import { sessionOutbox } from '#node/admin/features/access/operators/session-out
 import { serveDeliveries } from '#node/admin/features/mail/messages/find-deliveries.ts';
 import { localTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import { gatewayQuerier, serveTraces } from '#node/admin/features/mail/messages/query-gateways.ts';
-import { clusterQueue, serveQueueRequest } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import { clusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { localQueue } from '#node/admin/features/mail/queue/local-queue.ts';
-import { handleAlertEmailRequest } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
+import { alertEmailHandler } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
 import { leadsAlerts } from '#node/admin/features/monitoring/alerts/alert-leader.ts';
 import { alertsJob, createAlertMonitor } from '#node/admin/features/monitoring/alerts/alert-monitor.ts';
-import { localReports, reportRequestSchema } from '#node/admin/features/monitoring/reports/local-reports.ts';
+import { localReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { openReportTally } from '#node/admin/features/monitoring/reports/report-tally.ts';
 import { localRecords, recordReader } from '#node/admin/features/policy/records/record-reader.ts';
 import { BackupRunner } from '#node/admin/features/system/backup/backup-runner.ts';
@@ -23,7 +23,7 @@ import { createRetention } from '#node/admin/features/system/retention/retention
 import { addressKeeper } from '#node/admin/features/system/service-address/address-keeper.ts';
 import { readings } from '#node/admin/features/users/directory-sync/synchronise.ts';
 import { localErasure } from '#node/admin/features/users/erasure/local-erasure.ts';
-import { requestHandler } from '#node/admin/server/api/gateway-requests.ts';
+import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { otherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { clusterClient } from '#node/cluster/administration/client.ts';
@@ -129,28 +129,21 @@ export const start: StartProcess = async (context) => {
   };
   const { services, trace, checklist, drill, upgrading, tls, sharedSettings, rootJobs, within } =
     shutdown.add(createServices(sources, ACCESS_RULES));
-  const answerReports = requestHandler(reportRequestSchema, ownReports);
-  const answerEndpoints = endpointsHandler(context);
-  shutdown.add(
-    await serveTraces(
-      layout,
-      traces,
-      (request) =>
-        services.system.answer(request) ??
-        upgrading.answer(request) ??
-        tls.answer(request) ??
-        codes.answer(request) ??
-        sharedSettings.answer(request) ??
-        answerEndpoints(request) ??
-        address.answer(request) ??
-        handleAlertEmailRequest(mailDeps, request) ??
-        drill.answer(request) ??
-        checklist.answer(request) ??
-        answerReports(request) ??
-        serveQueueRequest(ownQueue, request),
-      log,
-    ),
-  );
+  const servePeerRequest = peerRequestTable([
+    ...services.system.peerHandlers,
+    ...upgrading.peerHandlers,
+    ...tls.peerHandlers,
+    ...codes.peerHandlers,
+    ...sharedSettings.peerHandlers,
+    ...address.peerHandlers,
+    ...drill.peerHandlers,
+    ...checklist.peerHandlers,
+    ...reportHandlers(ownReports),
+    ...queueHandlers(ownQueue),
+    endpointsHandler(context),
+    alertEmailHandler(mailDeps),
+  ]);
+  shutdown.add(await serveTraces(layout, traces, servePeerRequest, log));
   const authorities = publishedAuthorities(models, nowMs);
   const publications: Publications = (path) => publicationAt(authorities().authorities, path);
   const crlServer = await startPublicServer(context, publications, tls);

@@ -5,6 +5,7 @@
  * This reuses the gateway's decryption code. The partner trusts the gateway's CA and does not check revocation, because
  * demo mode has no network access.
  */
+
 import { join } from 'node:path';
 import { parseFrom } from '#domain/formats/address/address-list.ts';
 import { decodeCharset, decodeEncodedWords } from '#domain/formats/mime/encoded-word.ts';
@@ -21,12 +22,12 @@ import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { addressesOf } from '#node/formats/crypto/x509/mail-usage.ts';
 import { findPath } from '#node/formats/crypto/x509/path-builder.ts';
 import { entityOf, type MailContent } from '#node/mail/protect/pipeline/content/content.ts';
-import type { CallMain, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain, MainPort, RecipientKeys } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { senderOf } from '#node/mail/protect/pipeline/decrypt/signer-validation.ts';
 import { newDecompressionBudget, unwrapLayers } from '#node/mail/protect/pipeline/decrypt/unwrap-layers.ts';
-import type { OpenPgpSigners } from '#node/pki/keyring/openpgp-signers.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { rejectUnknownMethod, withOverrides } from '#node/platform/ipc/port.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from './demo-material.ts';
 import { type DemoPartner, partnerPort } from './demo-partner.ts';
 
@@ -156,18 +157,16 @@ function partnerResponder(
   { authorities, openPgpKeys }: KnownToPartner,
   signerCertificates: Uint8Array[],
 ): CallMain {
-  const callMain = async (request: string, params: unknown): Promise<unknown> => {
-    if (request === 'signer') {
-      const signer = params as SignerQuery;
-      signerCertificates.push(signer.certificate, ...signer.others);
-      return validateSigner(signer, authorities);
-    }
-    if (request === 'announced') return null; // The demo partner stores nothing.
-    if (request !== 'openPgpSigners') throw new Error(`unknown request: ${request}`);
-    const keys = openPgpKeys.map((publicKey) => ({ publicKey, fingerprint: '', trusted: true }));
-    return { keys } satisfies OpenPgpSigners;
-  };
-  return callMain as CallMain;
+  return withOverrides<MainPort>(rejectUnknownMethod, {
+    signer(query) {
+      signerCertificates.push(query.certificate, ...query.others);
+      return validateSigner(query, authorities);
+    },
+    announced: () => null, // The demo partner stores nothing.
+    openPgpSigners: () => ({
+      keys: openPgpKeys.map((publicKey) => ({ publicKey, fingerprint: '', trusted: true })),
+    }),
+  });
 }
 
 function validateSigner(request: SignerQuery, authorities: readonly Uint8Array[]): SignerResult {

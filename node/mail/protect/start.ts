@@ -30,6 +30,7 @@ import { openOutbox } from '#node/mail/protect/outbox/outbox.ts';
 import { pdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { pendingPasswordsJob } from '#node/mail/protect/pdf/pending-passwords.ts';
 import type { KeyUpdateJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { CallMain, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { PipelineResult } from '#node/mail/protect/pipeline/pipeline.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import { startPortalBackend } from '#node/mail/protect/portal-backend/start-backend.ts';
@@ -89,6 +90,7 @@ import { followLog } from './offline/start-offline.ts';
 import { watchGateways } from './offline/watch-gateways.ts';
 import type { Fact } from './outbox/outbox.ts';
 import type { PipelineSettings, SpooledJob } from './pipeline/contracts/ports.ts';
+import type { ArchiveJob, ArchiveResult } from './pipeline/later/archived-message.ts';
 import { previewGate } from './quarantine/preview-gate.ts';
 import { type OutlineJob, serveQuarantine } from './quarantine/quarantine-server.ts';
 import type { PreviewJob } from './quarantine/read-preview.ts';
@@ -112,7 +114,7 @@ import { spoolCommands } from './spool/spool-commands.ts';
 import { openSystemQueue } from './spool/system-queue.ts';
 import { tlsFallbackJob } from './spool/tls-fallback.ts';
 import { recalledWhileWaiting, recallHandler } from './webmail/sender-requests.ts';
-import { type PoolOptions, workerPool } from './workers/worker-pool.ts';
+import { workerPool } from './workers/worker-pool.ts';
 
 type Deps = Awaited<ReturnType<typeof connect>>;
 
@@ -290,7 +292,7 @@ async function connect(context: ProcessContext, shutdown: ShutdownStack) {
 }
 
 /** Answers the requests of the worker threads. */
-function requestHandler(deps: Deps, shutdown: ShutdownStack): PoolOptions<unknown>['answer'] {
+function requestHandler(deps: Deps, shutdown: ShutdownStack): CallMain {
   const learnPorts = { ...deps, pendingImports: new Map() as PendingKeys };
   const learnCapabilities = capabilityLearner(deps);
   const { keepInactive, activateFor, job } = shutdown.add(
@@ -356,7 +358,7 @@ function startCertificateRenewal(deps: Deps, shutdown: ShutdownStack): void {
 }
 
 /** The worker pool, and the dispatcher that feeds it and records each result. */
-function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']) {
+function startPipeline(deps: Deps, handleRequest: CallMain) {
   const { settings, layout, log, node, hostname, nowMs, keys, journal } = deps;
   const shutdown = new ShutdownStack();
   const inFlight = shutdown.add(openInFlight(join(layout.spoolHold, 'running')));
@@ -385,7 +387,7 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
     } satisfies PipelineSettings,
     answer: handleRequest,
   };
-  const pool = workerPool<SpooledJob | KeyUpdateJob | OutlineJob | PreviewJob, PipelineResult>({
+  const pool = workerPool<SpooledJob | KeyUpdateJob | OutlineJob | PreviewJob, PipelineResult, MainPort>({
     ...workerOptions,
     workers: settings.protect.workers,
     perWorkerMax: 8, // Enough to keep both cores busy while others wait for fsync and signatures.
@@ -401,7 +403,9 @@ function startPipeline(deps: Deps, handleRequest: PoolOptions<unknown>['answer']
     },
   });
   const archive = shutdown.add(
-    archiveCalls(() => workerPool({ ...workerOptions, workers: 1, perWorkerMax: 1 })),
+    archiveCalls(() =>
+      workerPool<ArchiveJob, ArchiveResult, MainPort>({ ...workerOptions, workers: 1, perWorkerMax: 1 }),
+    ),
   );
   shutdown.add(pool);
   /** How often recipients have been quarantined for something that may already be there. */

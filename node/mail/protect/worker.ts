@@ -13,6 +13,7 @@ import { mailPrinter } from '#node/formats/pdf/print-mail.ts';
 import { renderClient } from '#node/formats/render/client.ts';
 import { importKeyUpdates } from '#node/mail/protect/pipeline/classify/find-keys.ts';
 import type { KeyUpdateJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
+import type { MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { createPipeline } from '#node/mail/protect/pipeline/pipeline.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
 import { releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
@@ -33,7 +34,7 @@ const pdf: MakePdf = settings.render
   : async (request) => makePdf(request);
 releaseMemoryWhenIdle([]);
 
-serveJobs<SpooledJob | KeyUpdateJob | OutlineJob | PreviewJob | ArchiveJob>((callMain) => {
+serveJobs<SpooledJob | KeyUpdateJob | OutlineJob | PreviewJob | ArchiveJob, unknown, MainPort>((callMain) => {
   const runPipeline = createPipeline(settings, callMain, pdf);
   const keys = keysClient(settings.layout);
   const archiveFacts = ruleSetCache(callMain);

@@ -67,3 +67,23 @@ export function findHandler<Handler = (request: unknown) => unknown>(
 ): Handler | undefined {
   return Object.hasOwn(handlers, method) ? (handlers as Record<string, Handler>)[method] : undefined;
 }
+
+/** Calls handlers in this thread by their name. */
+export function callHandlers<Port = never>(handlers: Handlers<NoInfer<Port>>): Call<Port> {
+  return withOverrides<Port>(rejectUnknownMethod, handlers);
+}
+
+/** Handles some methods itself, and passes the others to `call`. */
+export function withOverrides<Port>(
+  call: Call<Port>,
+  overrides: Partial<Handlers<NoInfer<Port>>>,
+): Call<Port> {
+  return (method, request) => {
+    const handler = findHandler<(request: unknown) => never>(overrides, method);
+    return handler ? Promise.resolve(handler(request)) : call(method, request);
+  };
+}
+
+export function rejectUnknownMethod(method: string): Promise<never> {
+  return Promise.reject(new Error(`unknown request: ${method}`));
+}

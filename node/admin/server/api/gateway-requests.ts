@@ -1,28 +1,68 @@
 /** Requests between the gateways' admin servers. They travel through `peer` as JSON, and `ask` names their kind. */
-import { z } from 'zod';
+import type { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { type OthersClient, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 
-/** Returns the unvalidated response. It is null if the gateway does not respond in time, or does not know the request. */
-export async function sendRequest<Request extends { readonly ask: string }>(
-  others: Pick<OthersClient, 'waiting'>,
-  node: string,
-  request: Request,
-  withinMs: number = PEER_QUERY_TIMEOUT_MS,
-): Promise<unknown> {
-  return parseJsonOrNull((await others.waiting(node, JSON.stringify(request), withinMs)) ?? 'null');
+/** One kind of request. Its name and fields are a protocol between releases: fields may only be added. */
+export interface PeerRequest<Params, Result, Parsed = Params> {
+  readonly name: string;
+  readonly params: z.ZodType<Parsed, Params>;
+  readonly result: z.ZodType<Result>;
 }
 
-/** The schema of a request without parameters. */
-export const requestOfKind = (ask: string) => z.object({ ask: z.literal(ask) });
+export function definePeerRequest<Params extends object, Result, Parsed>(
+  name: string,
+  params: z.ZodType<Parsed, Params>,
+  result: z.ZodType<Result>,
+): PeerRequest<Params, Result, Parsed> {
+  return { name, params, result };
+}
 
-/** The handler returns null for a request that does not match the schema, so that the next handler can be tried. */
-export function requestHandler<Request, Response>(
-  schema: z.ZodType<Request>,
-  handle: (request: Request) => Response | Promise<Response>,
-): (request: unknown) => Promise<Response> | null {
-  return (request) => {
-    const parsed = schema.safeParse(request);
-    return parsed.success ? Promise.resolve(handle(parsed.data)) : null;
+/** Returns null if the gateway does not respond in time, does not know the request, or sends an invalid response. */
+export async function sendRequest<Params, Result>(
+  others: Pick<OthersClient, 'waiting'>,
+  node: string,
+  { name, result }: PeerRequest<Params, Result, unknown>,
+  params: NoInfer<Params> & { readonly ask?: never },
+  withinMs: number = PEER_QUERY_TIMEOUT_MS,
+): Promise<Result | null> {
+  const response = await others.waiting(node, JSON.stringify({ ask: name, ...params }), withinMs);
+  return result.safeParse(parseJsonOrNull(response ?? 'null')).data ?? null;
+}
+
+export interface PeerHandler {
+  readonly name: string;
+  /** Validates the parameters first. */
+  respond(params: unknown): Promise<unknown>;
+}
+
+const notUnderstood = (): Error => Object.assign(new Error('not understood'), { code: 'malformed' });
+
+export function peerHandler<Result, Parsed>(
+  request: PeerRequest<unknown, Result, Parsed>,
+  handle: (params: NoInfer<Parsed>) => NoInfer<Result> | Promise<NoInfer<Result>>,
+): PeerHandler {
+  return {
+    name: request.name,
+    async respond(params) {
+      const parsed = request.params.safeParse(params);
+      if (!parsed.success) throw notUnderstood();
+      return handle(parsed.data);
+    },
+  };
+}
+
+/** Serves exactly the requests of these handlers. Any other, or an invalid one, rejects with the code `malformed`. */
+export function peerRequestTable(handlers: readonly PeerHandler[]): (request: unknown) => Promise<unknown> {
+  const table = new Map<unknown, PeerHandler>();
+  for (const handler of handlers) {
+    if (table.has(handler.name)) throw new Error(`the peer request ${handler.name} has two handlers`);
+    table.set(handler.name, handler);
+  }
+  return async (request) => {
+    const { ask, ...params } = (request ?? {}) as { readonly ask?: unknown };
+    const handler = table.get(ask);
+    if (!handler) throw notUnderstood();
+    return handler.respond(params);
   };
 }

@@ -3,7 +3,8 @@
 import type { CloudOrigin } from '#domain/formats/smtp/envelope.ts';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
 import { nodeMeta, type ProtectContext } from '#node/mail/protect/context/context.ts';
-import type { FactsRequest } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import { withOverrides } from '#node/platform/ipc/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -13,13 +14,8 @@ interface Ports extends Pick<ProtectContext, 'node' | 'nowMs' | 'log'> {
   readonly ledger: Pick<LedgerPort, 'readStream' | 'append'>;
 }
 
-type RequestHandler = (request: string, params: unknown) => Promise<unknown>;
-
 /** Wraps a request handler and watches `facts` requests for messages from cloud mail servers. */
-export function recordingArrivals(
-  { models, ledger, node, nowMs, log }: Ports,
-  handle: RequestHandler,
-): RequestHandler {
+export function recordingArrivals({ models, ledger, node, nowMs, log }: Ports, handle: CallMain): CallMain {
   const inFlight = new Set<string>();
   function record({ server, by }: CloudOrigin): void {
     const known = models.cloudServers.get(server);
@@ -36,9 +32,10 @@ export function recordingArrivals(
       .finally(() => inFlight.delete(server));
   }
 
-  return (request, params) => {
-    const origin = request === 'facts' ? (params as FactsRequest).cloud : undefined;
-    if (origin) record(origin);
-    return handle(request, params);
-  };
+  return withOverrides(handle, {
+    facts(request) {
+      if (request.cloud) record(request.cloud);
+      return handle('facts', request);
+    },
+  });
 }

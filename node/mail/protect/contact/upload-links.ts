@@ -1,4 +1,5 @@
 /** Creates the upload links that a subject command requests, and lets their owner revoke them. Both need a majority. */
+
 import { createHmac } from 'node:crypto';
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
@@ -11,7 +12,7 @@ import {
 import { formatZonedTime } from '#domain/partners/notices/date-format.ts';
 import { catchUp, languageOf, type ProtectContext } from '#node/mail/protect/context/context.ts';
 import { sendNotice } from '#node/mail/protect/notices/send-notice.ts';
-import type { Requests } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { webmailUrlOf } from '#node/partners/page-kit/branding.ts';
 import {
   revokeUrl,
@@ -27,6 +28,7 @@ import type {
 } from '#node/partners/webmail/protocol/visitor-requests.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import { timeZoneOf } from '#node/platform/config/time-zone.ts';
+import type { Request, Result } from '#node/platform/ipc/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ContactPorts } from './contact-ports.ts';
@@ -39,8 +41,8 @@ export interface UploadLinkPorts extends ContactPorts, Pick<ProtectContext, 'fee
 /** A retry returns the same links. Rejects with the event log's errors, which defers the message. */
 export async function issueUploadLinks(
   ports: UploadLinkPorts,
-  { spoolId, sender, recipients, subject, messageId, areAdded }: Requests['uploadLinks'][0],
-): Promise<Requests['uploadLinks'][1]> {
+  { spoolId, sender, recipients, subject, messageId, areAdded }: Request<MainPort['uploadLinks']>,
+): Promise<Result<MainPort['uploadLinks']>> {
   const { models, ledger } = ports;
   const key = await ports.pdfKeys.signInSecret({ purpose: 'links' });
   const at = ports.nowMs();

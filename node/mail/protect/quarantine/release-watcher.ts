@@ -29,7 +29,7 @@ import {
 import type { OpenedFile } from '#node/storage/spool/sealed-file.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type ProtectContext, withSealedFile } from '../context/context.ts';
-import type { FactsRequest, FactsResponse } from '../pipeline/contracts/requests.ts';
+import type { CallMain, FactsRequest } from '../pipeline/contracts/requests.ts';
 import { type HoldReason, holdMail } from '../pipeline/enqueue/quarantine.ts';
 
 const POLL_MS = 500; // Short, so that an operator sees a release take effect.
@@ -123,10 +123,7 @@ function release({ layout, log }: ReleasePorts, holdId: string, why: string): bo
 
 /** Determines the methods now available for a held message's recipient, with the same request as the pipeline. */
 export const availableMethods =
-  (
-    { webmail }: Pick<ReadModels, 'webmail'>,
-    handle: (request: string, params: unknown) => Promise<unknown>,
-  ): ReleasePorts['possible'] =>
+  ({ webmail }: Pick<ReadModels, 'webmail'>, handle: CallMain): ReleasePorts['possible'] =>
   async (
     address,
     toClient,
@@ -136,7 +133,7 @@ export const availableMethods =
     const base = { sender, claim: plainClaim(null), zone: 'inside', receivedAtMs } as const;
     const request: FactsRequest = { ...base, recipients: [address], ruleBooks: [] };
     // The message keeps waiting while a certificate's revocation status is unavailable.
-    const facts = (await handle('facts', request).catch(nothingWhenUnavailable)) as FactsResponse | null;
+    const facts = await handle('facts', request).catch(nothingWhenUnavailable);
     const [recipientFacts] = facts?.recipients ?? [];
     const keys = toClient ? recipientFacts?.client : recipientFacts;
     if (recipientFacts?.exactProfile) return keys?.certificate ? ['smime'] : [];

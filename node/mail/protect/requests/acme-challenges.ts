@@ -11,7 +11,7 @@ import {
   externalRequestStream,
 } from '#domain/pki/certificates/external-request.ts';
 import { nodeMeta } from '#node/mail/protect/context/context.ts';
-import type { ChallengeMail, Requests } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { ChallengeMail, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import {
   challengeResponse,
   readOrder,
@@ -19,6 +19,7 @@ import {
   writeOrder,
 } from '#node/pki/ca/connectors/acme-order.ts';
 import { pendingAt } from '#node/pki/ca/external-orders.ts';
+import type { Request } from '#node/platform/ipc/port.ts';
 import { execute } from '#node/storage/ledger/execute.ts';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { ProtectContext } from '../context/context.ts';
@@ -34,7 +35,7 @@ interface ChallengePorts extends Pick<ProtectContext, 'node' | 'models' | 'nowMs
 
 export interface ChallengeHandler {
   isExpected(mail: ChallengeMail): Promise<boolean>;
-  respond(mail: Requests['challengeResponse'][0]): Promise<string | null>;
+  respond(mail: Request<MainPort['challengeResponse']>): Promise<string | null>;
 }
 
 type Waiting = Extract<ExternalRequest, { status: 'waiting' }>;
@@ -66,7 +67,7 @@ export function challengeHandler(ports: ChallengePorts): ChallengeHandler {
 
   /** Records the outcome. Returns false if the order has changed in the meantime. */
   async function record(
-    { address, spoolId }: Requests['challengeResponse'][0],
+    { address, spoolId }: Request<MainPort['challengeResponse']>,
     order: StoredOrder,
     [instead, askAt]: readonly [string, number],
   ): Promise<boolean> {

@@ -1,9 +1,11 @@
 /** The draft rule sets with conditions on content, whose searches the workers make for the decision records. */
+
 import { singleConditionsIn } from '#domain/policy/condition.ts';
 import { isEnabled } from '#domain/policy/rule.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
+import type { Request, Result } from '#node/platform/ipc/port.ts';
 import type { PolicyProjection } from '#projections/policy.ts';
-import type { Requests } from '../pipeline/contracts/requests.ts';
+import type { MainPort } from '../pipeline/contracts/requests.ts';
 
 const cache = new WeakMap<RuleSet, boolean>();
 
@@ -19,8 +21,8 @@ export function testsContent(book: RuleSet): boolean {
 /** The organisation's own draft, and the shared one while the shared rules apply to it. */
 export function contentDrafts(
   policy: PolicyProjection,
-  { organisation, known }: Requests['contentDrafts'][0],
-): Requests['contentDrafts'][1] {
+  { organisation, known }: Request<MainPort['contentDrafts']>,
+): Result<MainPort['contentDrafts']> {
   const owners = policy.of(organisation).published ? [organisation] : [organisation, null];
   return owners.flatMap((owner) => {
     const { draft, version } = policy.of(owner);

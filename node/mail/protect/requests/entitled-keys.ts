@@ -10,9 +10,10 @@ import { domainOfKeys } from '#domain/users/domain-keys.ts';
 import { entryKey } from '#domain/users/list-entry.ts';
 import { decryptCertificates, decryptOpenPgpKeys } from '#node/pki/keyring/own-keys.ts';
 import { namesOfUser } from '#node/pki/keyring/user-names.ts';
+import type { Request, Result } from '#node/platform/ipc/port.ts';
 import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import type { DecryptKeys, Requests } from '../pipeline/contracts/requests.ts';
+import type { DecryptKeys, MainPort } from '../pipeline/contracts/requests.ts';
 import { addressesOfOwner } from './recipient-facts.ts';
 
 /** The user's current and former addresses. A former address stands only for itself, because a successor may read its mail. */
@@ -72,8 +73,8 @@ function withoutInherited(
 
 export async function entitledKeys(
   { models, findDeliveries }: { readonly models: ReadModels; readonly findDeliveries: FindDeliveries },
-  { address, ciphertext }: Requests['entitledKeys'][0],
-): Promise<Requests['entitledKeys'][1]> {
+  { address, ciphertext }: Request<MainPort['entitledKeys']>,
+): Promise<Result<MainPort['entitledKeys']>> {
   const addresses = addressesOfUser(models, address);
   const keysWith = (withDomain: readonly string[]): DecryptKeys =>
     withoutInherited(models, addresses, keysOfAddresses(models, addresses, withDomain));

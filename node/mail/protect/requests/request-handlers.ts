@@ -24,6 +24,7 @@ import { existingOpenPgpKey, type ProvisionKeys, signingKeysOf } from '#node/pki
 import type { TimeStampProvider } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { CertificateValidator, SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import { boundsOf, clockInDoubt } from '#node/platform/clock/clock-watch.ts';
+import { callHandlers, type Handlers, type Request, type Result } from '#node/platform/ipc/port.ts';
 import { boundedCache } from '#node/platform/runtime/bounded-cache.ts';
 import type { FindDeliveries } from '#node/storage/trace/deliveries.ts';
 import type { ReadModels } from '#projections/read-models.ts';
@@ -37,12 +38,13 @@ import { mailSigning } from '../notices/system-mail.ts';
 import type { PdfPasswordHandler } from '../pdf/pdf-passwords.ts';
 import type {
   AlertQuota,
+  CallMain,
   FactsRequest,
   FactsResponse,
+  MainPort,
   RecallRequest,
   RecallResponse,
   RecipientKeys,
-  Requests,
   RuleSetRef,
 } from '../pipeline/contracts/requests.ts';
 import type { NumberPorts } from '../sms/phone-numbers.ts';
@@ -75,14 +77,16 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   /** Absent in a dry run, which records nothing. */
   readonly activateFor?: (recipients: readonly string[]) => Promise<void>;
   readonly firstUse?: (offer: FirstUseOffer) => Promise<FirstUseOutcome>;
-  readonly phoneNumber?: Handlers['phoneNumber'];
+  readonly phoneNumber?: Handlers<MainPort>['phoneNumber'];
   readonly areKept: (ids: readonly string[]) => Promise<boolean>;
   readonly pdfPassword: PdfPasswordHandler;
   readonly mailbox: MailboxHandler;
   readonly takeBack: (request: RecallRequest) => Promise<RecallResponse>;
-  readonly recalledWhileWaiting: (message: Requests['recalledWhileWaiting'][0]) => Promise<readonly string[]>;
+  readonly recalledWhileWaiting: (
+    message: Request<MainPort['recalledWhileWaiting']>,
+  ) => Promise<readonly string[]>;
   /** Absent in a dry run. */
-  readonly uploadLinks?: Handlers['uploadLinks'];
+  readonly uploadLinks?: Handlers<MainPort>['uploadLinks'];
   readonly search: Omit<PartnerKeySearch, 'hasNewKeys' | 'refresh'>;
   /** Resolves when the read models include the keys. */
   readonly keepFound: (found: FoundKeys) => Promise<void>;
@@ -101,13 +105,9 @@ export interface HandlerPorts extends ConversationPorts, Pick<ProtectContext, 'm
   readonly organisationOfListener: (listener: string) => string | null;
 }
 
-type Handlers = { [Q in keyof Requests]: (params: Requests[Q][0]) => Promise<Requests[Q][1]> };
-
-export function createRequestHandler(
-  ports: HandlerPorts,
-): (request: string, params: unknown) => Promise<unknown> {
+export function createRequestHandler(ports: HandlerPorts): CallMain {
   const quotaOf = alertRateLimiter(ports.nowMs);
-  const handlers: Handlers = {
+  const handlers: Handlers<MainPort> = {
     challengeExpected: (mail) => ports.challenges.isExpected(mail),
     challengeResponse: async (mail) => ({ response: await ports.challenges.respond(mail) }),
     facts: async (params) => {
@@ -197,16 +197,13 @@ export function createRequestHandler(
       return signing.version === version ? null : signing;
     },
   };
-  return (request, params) => {
-    if (!Object.hasOwn(handlers, request)) throw new Error(`unknown request: ${request}`);
-    return handlers[request as keyof Handlers](params as never);
-  };
+  return callHandlers<MainPort>(handlers);
 }
 
 async function signingKeysFor(
   ports: HandlerPorts,
-  request: Requests['signingKeys'][0],
-): Promise<Requests['signingKeys'][1]> {
+  request: Request<MainPort['signingKeys']>,
+): Promise<Result<MainPort['signingKeys']>> {
   const { address, receivedAtMs } = request;
   const keys = await signingKeysOf(ports, request);
   if (keys.smime && receivedAtMs !== undefined)
@@ -287,7 +284,7 @@ function publicSignersOf(
 
 async function factsAtAcceptance(
   ports: HandlerPorts,
-  { request, users, isAdopted, logHead }: Requests['factsAtAcceptance'][0],
+  { request, users, isAdopted, logHead }: Request<MainPort['factsAtAcceptance']>,
 ): Promise<FactsResponse | null> {
   const past = await ports.pastStates?.(request.receivedAtMs, isAdopted, logHead);
   if (!past?.models.policy.published) return null;

@@ -1,18 +1,21 @@
 /** The worker side of `worker-pool.ts`: receives jobs, sends requests to the main thread and reports results. */
+
 import { parentPort, receiveMessageOnPort } from 'node:worker_threads';
-import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { Call } from '#node/platform/ipc/port.ts';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
 import { faultOf, mayBePermanent, waitReason } from './fault.ts';
 import type { FromWorker, ToWorker } from './worker-pool.ts';
 
-export function serveJobs<Job>(begin: (callMain: CallMain) => (job: Job) => Promise<unknown>): void {
+export function serveJobs<Job, Report, Port = unknown>(
+  begin: (callMain: Call<Port>) => (job: Job) => Promise<Report>,
+): void {
   const port = parentPort;
   if (!port) throw new Error('serveJobs must run in a worker thread');
   const post = batchPerTick<FromWorker>((messages) => port.postMessage(messages));
 
   let nextRequestId = 1;
   const pending = new Map<number, { resolve(value: unknown): void; reject(error: Error): void }>();
-  const callMain: CallMain = (request, params) =>
+  const callMain: Call<Port> = (request, params) =>
     new Promise((resolve, reject) => {
       const id = nextRequestId++;
       pending.set(id, { resolve: resolve as (value: unknown) => void, reject });

@@ -4,7 +4,9 @@
  * Several messages normally share a worker. If it dies or a message times out, all of its jobs end as `crashed` and the
  * caller decides what to do; a suspect can be run `alone`, in a dedicated worker. `run` never rejects.
  */
+
 import { Worker } from 'node:worker_threads';
+import type { Call, Method } from '#node/platform/ipc/port.ts';
 import { batchPerTick } from '#node/platform/runtime/batch.ts';
 import { isCodeMissing } from './fault.ts';
 import { chooseWorker, type WorkerLoad } from './worker-placement.ts';
@@ -16,7 +18,7 @@ const IDLE_KEPT_MS = 1000;
 
 const NEVER_MS = Number.NEGATIVE_INFINITY;
 
-export interface PoolOptions<J> {
+export interface PoolOptions<J, Port> {
   readonly entry: URL;
   /** The most workers that jobs of one size class use. */
   readonly workers: number;
@@ -32,7 +34,7 @@ export interface PoolOptions<J> {
   /** Called when a job enters a worker; the returned function is called when it leaves. Neither may throw. */
   readonly onEnter?: (job: J) => () => void;
   /** Handles a worker's request on the main thread. */
-  readonly answer: (request: string, params: unknown) => Promise<unknown>;
+  readonly answer: Call<Port>;
 }
 
 export type JobResult<R> =
@@ -91,7 +93,8 @@ interface Queued<J> {
   enter(slot: Slot | null): void;
 }
 
-export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
+/** The type arguments must be those of `serveJobs` in the entry module. `Port` has the calls that workers can make. */
+export function workerPool<J, R, Port = unknown>(options: PoolOptions<J, NoInfer<Port>>): WorkerPool<J, R> {
   let nextJob = 1;
   let busy = 0;
   let stopped = false;
@@ -141,7 +144,7 @@ export function workerPool<J, R>(options: PoolOptions<J>): WorkerPool<J, R> {
   function receive(slot: Slot, message: FromWorker): void {
     if ('call' in message) {
       const { post } = slot;
-      options.answer(message.method, message.params).then(
+      options.answer(message.method as Method<Port>, message.params as never).then(
         (value) => post({ answer: message.call, value }),
         ({ code, message: text }: Error & { code?: string }) =>
           post({ answer: message.call, error: { code, text } }),

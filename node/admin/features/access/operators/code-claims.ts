@@ -5,7 +5,7 @@
  */
 
 import { z } from 'zod';
-import { requestHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import { throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { TOTP_STEP_MS } from '#node/platform/auth/totp.ts';
@@ -16,7 +16,11 @@ import type { SignInDeps } from './sign-in-deps.ts';
 /** A step further ahead would block the operator's codes until then. Clocks in a cluster differ by a minute at most. */
 const STEPS_AHEAD_MAX = 4;
 
-const requestSchema = z.object({ ask: z.literal('claim-code'), operator: z.string(), step: z.int() });
+const CLAIM_CODE = definePeerRequest(
+  'claim-code',
+  z.object({ operator: z.string(), step: z.int() }),
+  z.object({ kind: z.enum(['granted', 'used', 'next-code']) }),
+);
 const storedSchema = z.array(z.tuple([z.string(), z.int()]));
 
 type Claim =
@@ -51,21 +55,21 @@ export function codeClaims({ models, nowMs, cluster, others }: ClaimDeps, store:
       const owner = ownerOf(view, step);
       if (owner.node === view.self) return claimHere(operator, step);
       const isDown = view.quorum && !owner.alive;
-      const response = isDown
-        ? null
-        : await sendRequest(others, owner.node, { ask: 'claim-code', operator, step });
-      const kind = (response as Claim | null)?.kind;
+      const response = isDown ? null : await sendRequest(others, owner.node, CLAIM_CODE, { operator, step });
+      const kind = response?.kind;
       if (kind === 'granted') return claimHere(operator, step);
       if (kind === 'used') return { kind };
       const next = nextUsableStep(view, Math.max(step + 1, Math.floor(nowMs() / TOTP_STEP_MS)), owner.node);
       return { kind: 'next-code', waitMs: Math.max(0, next * TOTP_STEP_MS - nowMs()) };
     },
-    answer: requestHandler(requestSchema, ({ operator, step }): Claim => {
-      const isPlausible =
-        models.signIn.credentialsOf(operator).app !== null &&
-        step <= nowMs() / TOTP_STEP_MS + STEPS_AHEAD_MAX;
-      return isPlausible ? claimHere(operator, step) : { kind: 'next-code', waitMs: 0 };
-    }),
+    peerHandlers: [
+      peerHandler(CLAIM_CODE, ({ operator, step }): Claim => {
+        const isPlausible =
+          models.signIn.credentialsOf(operator).app !== null &&
+          step <= nowMs() / TOTP_STEP_MS + STEPS_AHEAD_MAX;
+        return isPlausible ? claimHere(operator, step) : { kind: 'next-code', waitMs: 0 };
+      }),
+    ],
   };
 }
 

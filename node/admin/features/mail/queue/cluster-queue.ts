@@ -1,19 +1,15 @@
-/**
- * The queue and quarantine of all gateways. Lists are merged, and each action runs on the gateway that has the message.
- * A full ID that is known locally is handled without contacting the others. `held` means quarantined, and `silent`
- * lists the gateways that did not respond.
- *
- * Errors: the AdminRefusal of the gateway that has the message, or `unavailable` if it does not respond in time. The
- * action may then have run anyway; repeating it does not run it twice.
- */
-
-import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  type PeerHandler,
+  type PeerRequest,
+  peerHandler,
+  sendRequest,
+} from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
-import { PEER_ACTION_TIMEOUT_MS, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
+import { PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { sumOf } from '#node/storage/queue/queue-command.ts';
 import {
@@ -26,10 +22,14 @@ import {
 import type { NamedList } from './pagination.ts';
 import { filterHeldRows, mergeHeldLists } from './quarantined-messages.ts';
 import {
-  type QueueRequest,
-  type QueueResponse,
-  queueRequestSchema,
-  queueResponseSchema,
+  ACT_ON_DOMAIN,
+  ACT_ON_MESSAGE,
+  FIND_CANDIDATES,
+  GET_OUTLINE,
+  GET_PREVIEW,
+  LIST_HELD,
+  LIST_QUEUED,
+  type QueueRefusal,
 } from './queue-protocol.ts';
 import type { ActEnd, Gaps, HeldList, QueuedList, QueueService } from './queue-types.ts';
 import { mergeQueueLists } from './queued-messages.ts';
@@ -41,14 +41,19 @@ const ACTION_CONCURRENCY = 25; // Each waits about half a second for its outcome
 /** Resolves to null if there is no response. */
 export type QueryQueue = (node: string, query: string, withinMs: number) => Promise<string | null>;
 
-type ListRequest = Extract<QueueRequest, { ask: 'held' | 'queued' }>;
+interface PageQuery {
+  readonly order?: string | undefined;
+  readonly after?: string | null | undefined;
+}
 
-interface GatewayList {
+interface GatewayList<Response> {
   readonly name: string;
-  readonly answer: QueueResponse | null;
+  readonly answer: Response | null;
   /** False if the gateway returned its oldest messages regardless of the requested page. */
   readonly isPage: boolean;
 }
+
+const isRefusal = (response: object): response is QueueRefusal => 'refused' in response;
 
 /** `node` is null for this gateway. */
 interface LocatedMessage extends LocalQueueList {
@@ -61,36 +66,31 @@ export function clusterQueue(
   gateways: OtherGateways,
   queryQueue: QueryQueue,
 ): Omit<QueueService, 'digest' | 'setDigest'> {
-  async function queryAll(query: QueueRequest, withinMs = PEER_QUERY_TIMEOUT_MS) {
-    const responses = await gateways.ask((node) => queryQueue(node, JSON.stringify(query), withinMs));
-    return responses.map(({ node, name, answer }) => ({ node, name, answer: parseResponse(answer) }));
-  }
+  const others = { waiting: queryQueue };
 
   /** Gateways running an earlier version reject sorting and paging, so they are asked again for as many rows as they allow. */
-  async function queryLists(
-    { ask, question: query }: ListRequest,
-    defaultOrder: string,
-  ): Promise<GatewayList[]> {
-    const { order = defaultOrder, after, ...filters } = query;
-    const queryNode = (node: string, request: object): Promise<string | null> =>
-      queryQueue(node, JSON.stringify({ ask, question: { ...filters, ...request } }), PEER_QUERY_TIMEOUT_MS);
+  async function queryLists<Query extends PageQuery, Response>(
+    request: PeerRequest<{ question: Query }, Response, unknown>,
+    query: NoInfer<Query>,
+    defaultOrder: NonNullable<Query['order']>,
+  ): Promise<GatewayList<Response>[]> {
+    const { order = defaultOrder, after } = query;
+    const queryNode = (node: string, question: Query) => sendRequest(others, node, request, { question });
     const legacyNodes = new Set<string>();
     const responses = await gateways.ask(async (node) => {
-      const page = await queryNode(node, { order, after });
+      const page = await queryNode(node, { ...query, order, after });
       if (page === null) legacyNodes.add(node);
-      return page ?? queryNode(node, { limit: LEGACY_ROWS_MAX });
+      return (
+        page ?? queryNode(node, { ...query, order: undefined, after: undefined, limit: LEGACY_ROWS_MAX })
+      );
     });
-    return responses.map(({ node, name, answer }) => ({
-      name,
-      answer: parseResponse(answer),
-      isPage: !legacyNodes.has(node),
-    }));
+    return responses.map(({ node, name, answer }) => ({ name, answer, isPage: !legacyNodes.has(node) }));
   }
 
-  function collectLists<List extends HeldList | QueuedList>(
+  function collectLists<List extends HeldList | QueuedList, Response extends object>(
     local: List,
-    responses: readonly GatewayList[],
-    listIn: (answer: QueueResponse) => List | null,
+    responses: readonly GatewayList<Response>[],
+    listIn: (answer: Response) => List | null,
   ): Gaps & { lists: NamedList<List>[] } {
     const lists = [{ name: gateways.isAlone ? '' : gateways.self().name, list: local }];
     const [silent, partial]: [string[], string[]] = [[], []];
@@ -110,7 +110,9 @@ export function clusterQueue(
     const notFoundText = where === 'held' ? NOT_QUARANTINED : NOT_QUEUED;
     if (gateways.isAlone || local.some(({ id }) => id === input))
       return resolveShortId(input, local, notFoundText);
-    const responses = await queryAll({ ask: 'candidates', where, typed: input });
+    const responses = await gateways.ask((node) =>
+      sendRequest(others, node, FIND_CANDIDATES, { where, typed: input }),
+    );
     const remote = responses.flatMap(({ node, name, answer }) =>
       answer && 'candidates' in answer
         ? answer.candidates.map((part): LocatedMessage => ({ ...part, node, gateway: name }))
@@ -122,18 +124,19 @@ export function clusterQueue(
   }
 
   /** Sends a request to the gateway that has the message. */
-  async function queryOwner(
+  async function queryOwner<Params extends object, Response extends object>(
     { node, gateway }: LocatedMessage,
-    query: QueueRequest,
+    request: PeerRequest<Params, Response | QueueRefusal, unknown>,
+    params: NoInfer<Params>,
     withinMs = PEER_ACTION_TIMEOUT_MS,
-  ): Promise<QueueResponse> {
-    const answer = parseResponse(await queryQueue(node ?? '', JSON.stringify(query), withinMs));
+  ): Promise<Response> {
+    const answer = await sendRequest(others, node ?? '', request, params, withinMs);
     if (answer === null)
       throw new AdminRefusal(
         'unavailable',
         `The message is on ${gateway}, which did not respond. Check in a moment whether the action took effect.`,
       );
-    if ('refused' in answer) throw new AdminRefusal(answer.refused, `${gateway}: ${answer.message}`);
+    if (isRefusal(answer)) throw new AdminRefusal(answer.refused, `${gateway}: ${answer.message}`);
     return answer;
   }
 
@@ -142,8 +145,8 @@ export function clusterQueue(
     const answer =
       node === null
         ? { candidates: localQueue.candidates('held', id) }
-        : await queryOwner(located, { ask: 'candidates', where: 'held', typed: id });
-    return !('candidates' in answer) || answer.candidates.some((part) => part.id === id);
+        : await queryOwner(located, FIND_CANDIDATES, { where: 'held', typed: id });
+    return answer.candidates.some((part) => part.id === id);
   }
 
   const act: QueueService['act'] = async ({ keepsQuarantine, ...request }, by) => {
@@ -152,15 +155,15 @@ export function clusterQueue(
       throw new AdminRefusal('not-allowed', 'This message is in quarantine. Release it from there instead.');
     const resolved = { ...request, id: located.id };
     if (located.node === null) return localQueue.act(resolved, by);
-    const answer = await queryOwner(located, { ask: 'act', request: resolved, by });
-    return 'done' in answer ? answer.outcome : undefined;
+    const answer = await queryOwner(located, ACT_ON_MESSAGE, { request: resolved, by });
+    return answer.outcome;
   };
 
   return {
     list: () => localQueue.list(),
     explainRoute: async (address, via) => localQueue.explainRoute(address, via),
     async queuedEverywhere({ isHereOnly, ...query }) {
-      const responses = isHereOnly ? [] : await queryLists({ ask: 'queued', question: query }, 'queuedAtMs');
+      const responses = isHereOnly ? [] : await queryLists(LIST_QUEUED, query, 'queuedAtMs');
       const { lists, ...gaps } = collectLists(await localQueue.queued(query), responses, (answer) =>
         'queued' in answer ? answer.queued : null,
       );
@@ -170,7 +173,9 @@ export function clusterQueue(
       await localQueue.recordForDomain(request, by);
       const [local, responses] = await Promise.all([
         localQueue.obeyForDomain(request, by),
-        queryAll({ ask: 'domain-act', request, by }, PEER_ACTION_TIMEOUT_MS),
+        gateways.ask((node) =>
+          sendRequest(others, node, ACT_ON_DOMAIN, { request, by }, PEER_ACTION_TIMEOUT_MS),
+        ),
       ]);
       const results = [{ name: gateways.self().name, messages: local }];
       const silent: string[] = [];
@@ -183,7 +188,7 @@ export function clusterQueue(
     },
     held: async () => localQueue.held(),
     async heldEverywhere({ isHereOnly, ...query }) {
-      const responses = isHereOnly ? [] : await queryLists({ ask: 'held', question: query }, 'heldAtMs');
+      const responses = isHereOnly ? [] : await queryLists(LIST_HELD, query, 'heldAtMs');
       const { lists, ...gaps } = collectLists(
         filterHeldRows(localQueue.held(), query),
         responses,
@@ -194,15 +199,13 @@ export function clusterQueue(
     async outline(input) {
       const located = await locate('held', input);
       if (located.node === null) return localQueue.outline(located.id);
-      const answer = await queryOwner(located, { ask: 'outline', holdId: located.id });
-      if (!('outline' in answer)) throw new Error('unexpected response type');
+      const answer = await queryOwner(located, GET_OUTLINE, { holdId: located.id });
       return answer.outline;
     },
     async preview(holdId, by) {
       const located = await locate('held', holdId);
       if (located.node === null) return localQueue.preview(holdId, by);
-      const answer = await queryOwner(located, { ask: 'preview', holdId, by }, PREVIEW_TIMEOUT_MS);
-      if (!('preview' in answer)) throw new Error('unexpected response type');
+      const answer = await queryOwner(located, GET_PREVIEW, { holdId, by }, PREVIEW_TIMEOUT_MS);
       return answer.preview;
     },
     act,
@@ -224,10 +227,6 @@ export function clusterQueue(
     },
   };
 }
-
-/** Returns null for a missing or incompatible response. */
-const parseResponse = (text: string | null): QueueResponse | null =>
-  queueResponseSchema.safeParse(parseJsonOrNull(text ?? '')).data ?? null;
 
 /**
  * Requires four-eyes approval for releases from quarantine, if the policy demands it. One approval covers all messages
@@ -256,38 +255,36 @@ export function guardedRelease(queue: QueueService, deps: ServiceDeps): QueueSer
 
 const CANDIDATES_MAX = 50;
 
-/**
- * Serves another gateway's request about local waiting messages (queue-protocol.ts). A refusal is returned as a
- * response. Rejects with the code `malformed` for an invalid request.
- */
-export async function serveQueueRequest(localQueue: LocalQueue, request: unknown): Promise<QueueResponse> {
-  const query = queueRequestSchema.safeParse(request);
-  if (!query.success) throw Object.assign(new Error('not understood'), { code: 'malformed' });
-  try {
-    return await dispatch(localQueue, query.data);
-  } catch (error) {
-    if (error instanceof AdminRefusal) return { refused: error.code, message: error.message };
-    throw error;
-  }
+/** A refusal is returned as a response. */
+function queueHandler<Params, Response>(
+  request: PeerRequest<unknown, Response | QueueRefusal, Params>,
+  handle: (params: Params) => Promise<NoInfer<Response>>,
+): PeerHandler {
+  return peerHandler(request, (params) =>
+    handle(params).catch((error: unknown) => {
+      if (error instanceof AdminRefusal) return { refused: error.code, message: error.message };
+      throw error;
+    }),
+  );
 }
 
-async function dispatch(localQueue: LocalQueue, query: QueueRequest): Promise<QueueResponse> {
-  switch (query.ask) {
-    case 'held':
-      return { held: filterHeldRows(localQueue.held(), query.question) };
-    case 'queued':
-      return { queued: await localQueue.queued(query.question) };
-    case 'domain-act':
-      return { done: true, messages: await localQueue.obeyForDomain(query.request, query.by) };
-    case 'candidates':
-      return { candidates: localQueue.candidates(query.where, query.typed).slice(0, CANDIDATES_MAX) };
-    case 'outline':
-      return { outline: await localQueue.outline(query.holdId) };
-    case 'preview':
-      return { preview: await localQueue.preview(query.holdId, query.by) };
-    case 'act': {
-      const request = { ...query.request, text: query.request.text ?? '' };
-      return { done: true, outcome: await localQueue.act(request, query.by) };
-    }
-  }
+/** Serves the requests of other gateways about local waiting messages. */
+export function queueHandlers(localQueue: LocalQueue): PeerHandler[] {
+  return [
+    queueHandler(LIST_HELD, async ({ question }) => ({ held: filterHeldRows(localQueue.held(), question) })),
+    queueHandler(LIST_QUEUED, async ({ question }) => ({ queued: await localQueue.queued(question) })),
+    queueHandler(ACT_ON_DOMAIN, async ({ request, by }) => ({
+      done: true as const,
+      messages: await localQueue.obeyForDomain(request, by),
+    })),
+    queueHandler(FIND_CANDIDATES, async ({ where, typed }) => ({
+      candidates: localQueue.candidates(where, typed).slice(0, CANDIDATES_MAX),
+    })),
+    queueHandler(GET_OUTLINE, async ({ holdId }) => ({ outline: await localQueue.outline(holdId) })),
+    queueHandler(GET_PREVIEW, async ({ holdId, by }) => ({ preview: await localQueue.preview(holdId, by) })),
+    queueHandler(ACT_ON_MESSAGE, async ({ request, by }) => ({
+      done: true as const,
+      outcome: await localQueue.act({ ...request, text: request.text ?? '' }, by),
+    })),
+  ];
 }

@@ -4,11 +4,13 @@
  *
  * Roles are checked on the operator's gateway. The gateway that has the message records who acted, and why.
  */
+
 import { z } from 'zod';
 import { HELD_KINDS } from '#domain/mail/held-kind.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { MessagePreview } from '#domain/mail/message-preview.ts';
 import type { RefusalCode } from '#node/admin/server/api/admin-request.ts';
+import { definePeerRequest } from '#node/admin/server/api/gateway-requests.ts';
 import { orderInput, PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
 import type { CommandResult } from '#node/storage/queue/queue-command.ts';
 import { CURSOR_CHARS_MAX } from './pagination.ts';
@@ -71,46 +73,65 @@ const by = z.strictObject({
   atMs: z.number(),
 });
 
-export const queueRequestSchema = z.discriminatedUnion('ask', [
-  z.strictObject({ ask: z.literal('held'), question: heldQuerySchema }),
-  z.strictObject({ ask: z.literal('queued'), question: queuedQuerySchema }),
-  z.strictObject({ ask: z.literal('domain-act'), request: domainActSchema, by }),
-  /** Lists the messages that an ID prefix matches. */
-  z.strictObject({ ask: z.literal('candidates'), where: z.enum(['queued', 'held']), typed: waitingId }),
-  z.strictObject({ ask: z.literal('outline'), holdId: waitingId }),
-  z.strictObject({ ask: z.literal('preview'), holdId: waitingId, by }),
-  z.strictObject({
-    ask: z.literal('act'),
-    request: z.strictObject({
-      act: z.enum([...HELD_ACTIONS, ...QUEUED_ACTIONS]),
-      id: waitingId,
-      text: text.optional(),
-    }),
-    by,
-  }),
-]);
-export type QueueRequest = z.infer<typeof queueRequestSchema>;
+const actSchema = z.strictObject({
+  act: z.enum([...HELD_ACTIONS, ...QUEUED_ACTIONS]),
+  id: waitingId,
+  text: text.optional(),
+});
 
 const candidate = z.object({ id: waitingId, recipients: z.array(z.string()).readonly() });
 
-/** The shape depends on the request. Rows come from another gateway of this cluster and are not validated further. */
-export const queueResponseSchema = z.union([
-  z.object({ refused: z.custom<RefusalCode>((word) => typeof word === 'string'), message: z.string() }),
-  z.object({
-    held: z.custom<HeldList>((list) => Array.isArray((list as HeldList | null)?.rows)),
-  }),
-  z.object({
-    queued: z.custom<QueuedList>((list) => Array.isArray((list as QueuedList | null)?.domains)),
-  }),
-  z.object({ candidates: z.array(candidate) }),
-  z.object({ outline: z.custom<MailOutline>((item) => Array.isArray((item as MailOutline | null)?.parts)) }),
-  z.object({
-    preview: z.custom<MessagePreview>((item) => Array.isArray((item as MessagePreview | null)?.parts)),
-  }),
-  z.object({
-    done: z.literal(true),
-    outcome: z.custom<ReleaseOutcome>().optional(),
-    messages: z.custom<CommandResult>().nullish(),
-  }),
-]);
-export type QueueResponse = z.infer<typeof queueResponseSchema>;
+const refusalSchema = z.object({
+  refused: z.custom<RefusalCode>((word) => typeof word === 'string'),
+  message: z.string(),
+});
+export type QueueRefusal = z.infer<typeof refusalSchema>;
+
+const orRefusal = <Shape extends z.ZodRawShape>(shape: Shape) => z.union([refusalSchema, z.object(shape)]);
+
+/** The value comes from another gateway of this cluster, so only this one property is checked. */
+const havingArray = <Value>(property: keyof Value) =>
+  z.custom<Value>((value) => Array.isArray((value as Value | null)?.[property]));
+
+export const LIST_HELD = definePeerRequest(
+  'held',
+  z.strictObject({ question: heldQuerySchema }),
+  orRefusal({ held: havingArray<HeldList>('rows') }),
+);
+
+export const LIST_QUEUED = definePeerRequest(
+  'queued',
+  z.strictObject({ question: queuedQuerySchema }),
+  orRefusal({ queued: havingArray<QueuedList>('domains') }),
+);
+
+export const ACT_ON_DOMAIN = definePeerRequest(
+  'domain-act',
+  z.strictObject({ request: domainActSchema, by }),
+  orRefusal({ done: z.literal(true), messages: z.custom<CommandResult>().nullish() }),
+);
+
+/** Lists the messages that an ID prefix matches. */
+export const FIND_CANDIDATES = definePeerRequest(
+  'candidates',
+  z.strictObject({ where: z.enum(['queued', 'held']), typed: waitingId }),
+  orRefusal({ candidates: z.array(candidate) }),
+);
+
+export const GET_OUTLINE = definePeerRequest(
+  'outline',
+  z.strictObject({ holdId: waitingId }),
+  orRefusal({ outline: havingArray<MailOutline>('parts') }),
+);
+
+export const GET_PREVIEW = definePeerRequest(
+  'preview',
+  z.strictObject({ holdId: waitingId, by }),
+  orRefusal({ preview: havingArray<MessagePreview>('parts') }),
+);
+
+export const ACT_ON_MESSAGE = definePeerRequest(
+  'act',
+  z.strictObject({ request: actSchema, by }),
+  orRefusal({ done: z.literal(true), outcome: z.custom<ReleaseOutcome>().optional() }),
+);

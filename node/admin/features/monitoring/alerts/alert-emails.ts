@@ -1,25 +1,26 @@
-/**
- * Queues an alert email on this gateway or, while it is stopped, its disk is full or its `send` process is down, on another gateway. The request uses
- * the same `peer` route as queries about queued messages.
- */
+/** Queues an alert email on this gateway or, while it is stopped, its disk is full or its `send` process is down, on another gateway. */
 
 import { z } from 'zod';
+import {
+  definePeerRequest,
+  type PeerHandler,
+  peerHandler,
+  sendRequest,
+} from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
-import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { type InternalNotice, sendInternalNotice } from '#node/mail/protect/notices/send-notice.ts';
 import { isAlive } from '#node/platform/ipc/heartbeat.ts';
 import { readRunLevel } from '#node/platform/levels/run-level.ts';
 
-const requestSchema = z.object({
-  ask: z.literal('alarm-mail'),
-  mail: z.object({ to: z.string(), subject: z.string(), lines: z.array(z.string()) }),
-});
-
-interface Response {
-  readonly isQueued: boolean;
-}
+const ALERT_EMAIL = definePeerRequest(
+  'alarm-mail',
+  z.object({
+    mail: z.object({ to: z.string(), subject: z.string(), lines: z.array(z.string()).readonly() }),
+  }),
+  z.object({ isQueued: z.boolean() }),
+);
 
 export interface EmailDeps extends Pick<ServiceDeps, 'settings' | 'layout' | 'models'> {
   readonly gateways: Pick<OtherGateways, 'ask'>;
@@ -31,26 +32,21 @@ export interface EmailDeps extends Pick<ServiceDeps, 'settings' | 'layout' | 'mo
 export async function sendAlertEmail(deps: EmailDeps, mail: InternalNotice): Promise<void> {
   const outage = await queueHere(deps, mail);
   if (outage === null) return;
-  const request = JSON.stringify({ ask: 'alarm-mail', mail });
   // Sequentially, so that only one gateway sends it.
   for (const { answer: node } of await deps.gateways.ask(async (alive) => alive)) {
-    const text = node === null ? null : await deps.others.waiting(node, request, PEER_QUERY_TIMEOUT_MS);
-    if (text !== null && (JSON.parse(text) as Response).isQueued) return;
+    const response = node === null ? null : await sendRequest(deps.others, node, ALERT_EMAIL, { mail });
+    if (response?.isQueued) return;
   }
   throw new Error(`${outage}, and no other gateway can send the email`);
 }
 
-/** Handles another gateway's request. Returns null for requests of other kinds. */
-export function handleAlertEmailRequest(deps: EmailDeps, request: unknown): Promise<Response> | null {
-  const mail = requestSchema.safeParse(request).data?.mail;
-  return mail ? queueForPeer(deps, mail) : null;
-}
-
-async function queueForPeer(deps: EmailDeps, mail: InternalNotice): Promise<Response> {
-  const isChannel = deps.models.alarmChannels
-    .all()
-    .some(({ kind, target }) => kind === 'mail' && target === mail.to);
-  return { isQueued: isChannel && (await queueHere(deps, mail)) === null };
+export function alertEmailHandler(deps: EmailDeps): PeerHandler {
+  return peerHandler(ALERT_EMAIL, async ({ mail }) => {
+    const isChannel = deps.models.alarmChannels
+      .all()
+      .some(({ kind, target }) => kind === 'mail' && target === mail.to);
+    return { isQueued: isChannel && (await queueHere(deps, mail)) === null };
+  });
 }
 
 /** Returns why this gateway cannot deliver the email, or null once it is queued. */

@@ -1,4 +1,5 @@
 /** The go-live checklist: the state of each item across all gateways, and dismissals. */
+
 import { z } from 'zod';
 import {
   CHECKLIST_ITEMS,
@@ -11,7 +12,7 @@ import type { AlertMonitor } from '#node/admin/features/monitoring/alerts/alert-
 import { publishedFindings } from '#node/admin/features/monitoring/configuration/configuration-findings.ts';
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { requestHandler, requestOfKind, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { type OthersClient, PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
@@ -39,9 +40,12 @@ export interface ChecklistDeps extends ServiceDeps {
   latestDrill(): Promise<DrillReport | null>;
 }
 
-const REQUEST = { ask: 'checklist-facts' };
-const names = z.array(z.string());
-const factsSchema = z.object({ withoutHttps: names, failingChannels: names, uncheckedListeners: names });
+const names = z.array(z.string()).readonly();
+const CHECKLIST_FACTS = definePeerRequest(
+  'checklist-facts',
+  z.object({}),
+  z.object({ withoutHttps: names, failingChannels: names, uncheckedListeners: names }),
+);
 
 export function goLiveChecklist(deps: ChecklistDeps) {
   const { models, settings, gateways, others, alertMonitor, nowMs } = deps;
@@ -75,12 +79,12 @@ export function goLiveChecklist(deps: ChecklistDeps) {
     async list(): Promise<readonly ChecklistRow[]> {
       const [own, responses, drill] = await Promise.all([
         ownFacts(),
-        gateways.ask((node) => sendRequest(others, node, REQUEST, PEER_ACTION_TIMEOUT_MS)),
+        gateways.ask((node) => sendRequest(others, node, CHECKLIST_FACTS, {}, PEER_ACTION_TIMEOUT_MS)),
         deps.latestDrill(),
       ]);
       const all = [
         { name: settings.node, facts: own },
-        ...responses.map(({ name, answer }) => ({ name, facts: factsSchema.safeParse(answer).data ?? null })),
+        ...responses.map(({ name, answer }) => ({ name, facts: answer })),
       ];
       const findings = publishedFindings(deps);
       const problems = checklistProblems({
@@ -100,5 +104,5 @@ export function goLiveChecklist(deps: ChecklistDeps) {
     dismiss: setDismissed(true),
     restore: setDismissed(false),
   };
-  return { service, answer: requestHandler(requestOfKind(REQUEST.ask), ownFacts) };
+  return { service, peerHandlers: [peerHandler(CHECKLIST_FACTS, ownFacts)] };
 }

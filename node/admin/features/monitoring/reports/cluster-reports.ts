@@ -1,15 +1,14 @@
-/** Adds up the counts of all gateways, and determines what is missing from them. */
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
 import { type FlowRange, flowQuery } from '#node/admin/features/mail/messages/flow-steps.ts';
-import { sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { type PeerRequest, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { knownOrganisation, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { type OthersClient, PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { timeZoneOf } from '#node/platform/config/time-zone.ts';
-import { addRow, type LocalReport, type LocalReports, localReportSchema } from './local-reports.ts';
+import { addRow, type LocalReport, type LocalReports, MONTH_REPORT, STEPS_REPORT } from './local-reports.ts';
 import { type ReportDirection, sumCounts } from './report-methods.ts';
 import { addMonths, aheadOfUtcMinutes, monthOf, monthStartMs } from './report-month.ts';
 import { addCounts, emptyCounts, type Period } from './report-tally.ts';
@@ -34,8 +33,11 @@ export async function monthlyReport(deps: ReportDeps, request: MonthlyReportRequ
     request.organisation === undefined ? null : knownOrganisation(deps.models, request.organisation);
   const fromMs = monthStartMs(month, timeZone);
   const untilMs = monthStartMs(addMonths(month, 1), timeZone);
-  const query = { ask: 'report-month', month, by, organisation } as const;
-  const { parts, gaps, installedAtMs } = await collect(deps, query, { fromMs, untilMs });
+  const query = { month, by, organisation };
+  const { parts, gaps, installedAtMs } = await collect(deps, MONTH_REPORT, deps.localReports.month, query, {
+    fromMs,
+    untilMs,
+  });
   const merged = new Map<string, LocalReport['rows'][number]>();
   for (const { direction, domain, counts } of parts.flatMap(({ rows }) => rows))
     addRow(merged, direction, domain, counts);
@@ -54,10 +56,13 @@ export async function monthlyReport(deps: ReportDeps, request: MonthlyReportRequ
 
 export async function protectionSummary(deps: ReportDeps, range: FlowRange): Promise<ProtectionSummary> {
   const nowMs = deps.nowMs();
-  const query = flowQuery(range, nowMs, aheadOfUtcMinutes(nowMs, timeZoneOf(deps.settings)));
+  const { ask: _, ...query } = flowQuery(range, nowMs, aheadOfUtcMinutes(nowMs, timeZoneOf(deps.settings)));
   const fromMs = query.firstHour * HOUR_MS;
   const stepMs = query.stepHours * HOUR_MS;
-  const { parts, gaps } = await collect(deps, { ...query, ask: 'report-steps' }, { fromMs, untilMs: nowMs });
+  const { parts, gaps } = await collect(deps, STEPS_REPORT, deps.localReports.steps, query, {
+    fromMs,
+    untilMs: nowMs,
+  });
   const steps = Array.from({ length: query.steps }, (_, step) => {
     const sumOf = (direction: ReportDirection) =>
       sumCounts(parts.map((part) => part.steps[step]?.[direction] ?? {}));
@@ -79,20 +84,23 @@ export async function protectionSummary(deps: ReportDeps, range: FlowRange): Pro
   };
 }
 
-async function collect(deps: ReportDeps, request: Parameters<LocalReports>[0], period: Period) {
+async function collect<Query extends object>(
+  deps: ReportDeps,
+  request: PeerRequest<Query, LocalReport>,
+  ownPart: (query: Query) => Promise<LocalReport>,
+  query: Query,
+  period: Period,
+) {
   const { gateways, others, settings } = deps;
   const [own, responses, history] = await Promise.all([
-    deps.localReports(request),
-    gateways.ask((node) => sendRequest(others, node, request, PEER_ACTION_TIMEOUT_MS)),
+    ownPart(query),
+    gateways.ask((node) => sendRequest(others, node, request, query, PEER_ACTION_TIMEOUT_MS)),
     membership(deps),
   ]);
   const self = gateways.self();
   const all = [
     { node: self.node, name: self.name || settings.node, part: own },
-    ...responses.map(({ answer, ...gateway }) => ({
-      ...gateway,
-      part: localReportSchema.safeParse(answer).data,
-    })),
+    ...responses.map(({ answer, ...gateway }) => ({ ...gateway, part: answer })),
   ];
   const gaps: ReportGap[] = [];
   const addGap = (kind: ReportGap['kind'], gateway: string, { fromMs, untilMs }: Period): void => {

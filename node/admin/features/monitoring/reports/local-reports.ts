@@ -1,6 +1,8 @@
 /** This gateway's part of a report, which any gateway of the cluster can request. */
+
 import { z } from 'zod';
 import { flowQuerySchema } from '#node/admin/features/mail/messages/flow-steps.ts';
+import { definePeerRequest, type PeerHandler, peerHandler } from '#node/admin/server/api/gateway-requests.ts';
 import { REPORT_DIRECTIONS, type ReportDirection, sumCounts } from './report-methods.ts';
 import { addCounts, type Counts, emptyCounts, type ReportTally } from './report-tally.ts';
 
@@ -11,20 +13,18 @@ const UNENCRYPTED_DOMAINS_MAX = 500;
 export const reportMonth = z.string().regex(/^2\d{3}-(?:0[1-9]|1[0-2])$/, 'a month such as 2026-11');
 export const REPORT_GROUPS = ['external', 'internal'] as const;
 
-export const reportRequestSchema = z.discriminatedUnion('ask', [
-  z.object({
-    ask: z.literal('report-month'),
-    month: reportMonth,
-    by: z.enum(REPORT_GROUPS),
-    organisation: z.string().nullable(),
-  }),
-  flowQuerySchema.extend({ ask: z.literal('report-steps') }),
-]);
-type ReportRequest = z.infer<typeof reportRequestSchema>;
+const monthQuerySchema = z.object({
+  month: reportMonth,
+  by: z.enum(REPORT_GROUPS),
+  organisation: z.string().nullable(),
+});
+const stepsQuerySchema = flowQuerySchema.omit({ ask: true });
+type MonthQuery = z.infer<typeof monthQuerySchema>;
+type StepsQuery = z.infer<typeof stepsQuerySchema>;
 
 const counts = z.record(z.string(), z.number());
 
-export const localReportSchema = z.object({
+const localReportSchema = z.object({
   gaps: z.array(z.object({ fromMs: z.number(), untilMs: z.number() })),
   /** For `report-month`. A null domain stands for all that are not listed. */
   rows: z.array(z.object({ direction: z.enum(REPORT_DIRECTIONS), domain: z.string().nullable(), counts })),
@@ -35,13 +35,24 @@ export const localReportSchema = z.object({
 export type LocalReport = z.infer<typeof localReportSchema>;
 type Row = LocalReport['rows'][number];
 
-export type LocalReports = (request: ReportRequest) => Promise<LocalReport>;
+export const MONTH_REPORT = definePeerRequest('report-month', monthQuerySchema, localReportSchema);
+export const STEPS_REPORT = definePeerRequest('report-steps', stepsQuerySchema, localReportSchema);
+
+export interface LocalReports {
+  month(query: MonthQuery): Promise<LocalReport>;
+  steps(query: StepsQuery): Promise<LocalReport>;
+}
+
+export const reportHandlers = ({ month, steps }: LocalReports): PeerHandler[] => [
+  peerHandler(MONTH_REPORT, month),
+  peerHandler(STEPS_REPORT, steps),
+];
 
 export function localReports(
   tally: ReportTally,
   organisationOf: (address: string) => string | null,
 ): LocalReports {
-  async function rowsOf({ month, by, organisation }: Extract<ReportRequest, { ask: 'report-month' }>) {
+  async function rowsOf({ month, by, organisation }: MonthQuery) {
     const rows = new Map<string, Row>();
     await tally.month(month, ([direction, internal, external], more) => {
       if (organisation !== null && organisationOf(`x@${internal}`) !== organisation) return;
@@ -52,11 +63,7 @@ export function localReports(
     );
   }
 
-  async function stepsOf({
-    firstHour,
-    stepHours,
-    steps: length,
-  }: Omit<z.infer<typeof flowQuerySchema>, 'ask'>) {
+  async function stepsOf({ firstHour, stepHours, steps: length }: StepsQuery) {
     const steps = Array.from({ length }, () => ({ outgoing: emptyCounts(), incoming: emptyCounts() }));
     const domains = emptyCounts();
     await tally.hours(firstHour, firstHour + length * stepHours, (hour, kind, more) => {
@@ -67,9 +74,13 @@ export function localReports(
     return { steps, unencrypted: unencrypted.slice(0, UNENCRYPTED_DOMAINS_MAX) };
   }
 
-  return async (request) => {
-    const part = request.ask === 'report-month' ? { rows: await rowsOf(request) } : await stepsOf(request);
+  async function withGaps(part: Partial<LocalReport>): Promise<LocalReport> {
     return { rows: [], steps: [], unencrypted: [], ...part, gaps: await tally.gaps() };
+  }
+
+  return {
+    month: async (query) => withGaps({ rows: await rowsOf(query) }),
+    steps: async (query) => withGaps(await stepsOf(query)),
   };
 }
 

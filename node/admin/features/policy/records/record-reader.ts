@@ -5,6 +5,7 @@ import { Lock } from '#domain/kernel/lock.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import { rejectUnknownMethod } from '#node/platform/ipc/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ReadLayout, RecordJob, RecordJobs } from './record-jobs.ts';
 import type { TriedMails } from './try-draft.ts';
@@ -22,7 +23,7 @@ export function recordReader({ decisions, decisionsPublicKey, keysDecisionsSocke
     memoryMb: MEMORY_MB,
     timeoutMs: TIMEOUT_MS,
     workerData: { decisions, decisionsPublicKey, keysDecisionsSocket } satisfies ReadLayout,
-    answer: async () => null,
+    answer: rejectUnknownMethod,
   });
   const lock = new Lock(); // Each may need a lot of memory.
   return {

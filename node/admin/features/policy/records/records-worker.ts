@@ -4,4 +4,4 @@ import { serveJobs } from '#node/mail/protect/workers/worker-jobs.ts';
 import { type ReadLayout, type RecordJob, runRecordJob } from './record-jobs.ts';
 
 const layout = workerData as ReadLayout;
-serveJobs<RecordJob>(() => (job) => runRecordJob(job, layout));
+serveJobs<RecordJob, unknown>(() => (job) => runRecordJob(job, layout));

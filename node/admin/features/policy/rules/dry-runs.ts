@@ -6,13 +6,13 @@ import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { lazyDocumentProcesses } from '#node/formats/inspection/lazy-processes.ts';
 import { MESSAGE_MS_MAX } from '#node/formats/inspection/limits.ts';
-import type { DocumentRequest } from '#node/formats/inspection/port.ts';
-import type { FactsRequest, FactsResponse } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { listenersOf } from '#node/mail/protect/requests/policy-scope.ts';
 import { createRequestHandler, type HandlerPorts } from '#node/mail/protect/requests/request-handlers.ts';
-import { type PoolOptions, workerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { TlsLookup } from '#node/mail/tls-method/tls-lookup.ts';
 import { discoverySources } from '#node/pki/discovery/discovering-search.ts';
+import { withOverrides } from '#node/platform/ipc/port.ts';
 import { searchFiles } from '#node/storage/conversations/mark-files.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { CandidateRuleSet, DryRunRequest, DryRunResult } from './dry-run-message.ts';
@@ -25,21 +25,16 @@ const TIMEOUT_MS = 20_000 + MESSAGE_MS_MAX; // Longer than any message and its d
 export type DryRuns = ReturnType<typeof dryRuns>;
 
 /** `onLookup` supplies facts, and must not create or record anything. */
-export function dryRuns(
-  onLookup: PoolOptions<DryRunRequest>['answer'],
-  hostname: string,
-  nowMs: () => number,
-) {
+export function dryRuns(onLookup: CallMain, hostname: string, nowMs: () => number) {
   const documents = lazyDocumentProcesses();
-  const pool = workerPool<DryRunRequest, DryRunResult>({
+  const pool = workerPool<DryRunRequest, DryRunResult, MainPort>({
     entry: new URL('./dry-run-worker.ts', import.meta.url),
     workers: 0, // No idle workers.
     perWorkerMax: 1,
     memoryMb: MEMORY_MB,
     timeoutMs: TIMEOUT_MS,
     workerData: null,
-    answer: (request, params) =>
-      request === 'readDocuments' ? documents.read(params as DocumentRequest) : onLookup(request, params),
+    answer: withOverrides(onLookup, { readDocuments: (request) => documents.read(request) }),
   });
   return {
     /** Rejects with `AdminRefusal` if the message cannot be tested. */
@@ -110,13 +105,13 @@ export function dryRunLookups(
     organisationOfListener: listenersOf(settings),
     nowMs,
   });
-  return async (request: string, params: unknown): Promise<unknown> => {
-    const response = await handle(request, params);
-    const organisation = request === 'facts' ? (params as FactsRequest).restrictedTo : undefined;
-    return organisation === undefined
-      ? response
-      : restrictFacts(models, response as FactsResponse, organisation, hasMailWith);
-  };
+  return withOverrides(handle, {
+    async facts(request) {
+      const facts = await handle('facts', request);
+      const { restrictedTo } = request;
+      return restrictedTo === undefined ? facts : restrictFacts(models, facts, restrictedTo, hasMailWith);
+    },
+  });
 }
 
 /** A key search that names the sources it would query, without querying them. */

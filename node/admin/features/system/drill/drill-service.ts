@@ -24,41 +24,30 @@ import { type RecordDeps, recordAction } from '#node/admin/features/system/host/
 import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
-import { requestHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
-import {
-  type OthersClient,
-  PEER_ACTION_TIMEOUT_MS,
-  PEER_QUERY_TIMEOUT_MS,
-} from '#node/cluster/peer/others-client.ts';
+import { type OthersClient, PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { type DrillFacts, drillEndpoints, drillFacts, note } from './drill-facts.ts';
 import { endpointText, ROUND_TIMING, runRound } from './drill-round.ts';
 import { describeNote } from './drill-texts.ts';
 import { type Endpoint, type KnownGateway, probe } from './probe.ts';
 
 const RETURN_TIMEOUT_MS = 60_000; // Longer than a round's run level lasts.
+const ROUND_TIMEOUT_MS = ROUND_TIMING.limitMs + 2 * PEER_ACTION_TIMEOUT_MS;
 const POLL_MS = 1000;
 /** keepalived and load balancers need a few checks before they use a gateway again. */
 const SETTLE_MS = 6000;
 
-const requestSchema = z.discriminatedUnion('ask', [
-  z.object({ ask: z.literal('drill-facts') }),
-  z.object({ ask: z.literal('drill-report') }),
-  z.object({
-    ask: z.literal('drill-round'),
-    /** A gateway refuses hosts other than the service address in its own settings. */
-    endpoints: z.array(z.object({ service: z.enum(DRILL_SERVICES), host: z.string(), port: z.int() })),
-    gateways: z.array(z.object({ name: z.string(), hostname: z.string() })),
-    by: z.object({ actor: z.string(), reason: z.string(), requestId: z.string(), atMs: z.number() }),
-  }),
-]);
-type DrillRequest = z.infer<typeof requestSchema>;
+const roundSchema = z.object({
+  /** A gateway refuses hosts other than the service address in its own settings. */
+  endpoints: z.array(z.object({ service: z.enum(DRILL_SERVICES), host: z.string(), port: z.int() })),
+  gateways: z.array(z.object({ name: z.string(), hostname: z.string() })),
+  by: z.object({ actor: z.string(), reason: z.string(), requestId: z.string(), atMs: z.number() }),
+});
 
-interface Responses {
-  'drill-facts': DrillFacts;
-  'drill-report': DrillReport | null;
-  'drill-round': DrillMeasurement[] | null;
-}
+const DRILL_FACTS = definePeerRequest('drill-facts', z.object({}), z.custom<DrillFacts>());
+const DRILL_REPORT = definePeerRequest('drill-report', z.object({}), z.custom<DrillReport | null>());
+const DRILL_ROUND = definePeerRequest('drill-round', roundSchema, z.custom<DrillMeasurement[] | null>());
 
 export interface DrillPlan {
   /** In the order in which they would be taken out of service. */
@@ -99,28 +88,18 @@ export function failoverDrill(
     return event?.type === 'FailoverDrillFinished' ? event.report : null;
   }
 
-  async function handle(request: DrillRequest): Promise<Responses[keyof Responses]> {
-    if (request.ask === 'drill-report') return current;
-    if (request.ask === 'drill-facts') {
-      const [now, list, offline] = await Promise.all([
-        status.status({ quietly: true }),
-        certificates(),
-        ledger.offline.status(),
-      ]);
-      return drillFacts(settings, now, list, offline.untilMs !== null);
-    }
-    const hosts = drillEndpoints(settings, []).endpoints.map(({ host }) => host);
-    return request.endpoints.every(({ host }) => hosts.includes(host))
-      ? runRound(deps, request, request.by)
-      : null;
+  async function ownFacts(): Promise<DrillFacts> {
+    const [now, list, offline] = await Promise.all([
+      status.status({ quietly: true }),
+      certificates(),
+      ledger.offline.status(),
+    ]);
+    return drillFacts(settings, now, list, offline.untilMs !== null);
   }
 
-  /** Returns null if the gateway does not respond. */
-  async function call<Request extends DrillRequest>(member: Member, request: Request, withinMs: number) {
-    const response = member.isSelf
-      ? await handle(request)
-      : await sendRequest(others, member.node, request, withinMs);
-    return response as Responses[Request['ask']] | null;
+  async function runOwnRound(round: z.infer<typeof roundSchema>): Promise<DrillMeasurement[] | null> {
+    const hosts = drillEndpoints(settings, []).endpoints.map(({ host }) => host);
+    return round.endpoints.every(({ host }) => hosts.includes(host)) ? runRound(deps, round, round.by) : null;
   }
 
   async function members(): Promise<Member[]> {
@@ -132,7 +111,9 @@ export function failoverDrill(
 
   async function survey() {
     const asked = (await members()).map(async (member) => {
-      const facts = await call(member, { ask: 'drill-facts' }, PEER_ACTION_TIMEOUT_MS);
+      const facts = member.isSelf
+        ? await ownFacts()
+        : await sendRequest(others, member.node, DRILL_FACTS, {}, PEER_ACTION_TIMEOUT_MS);
       return { ...member, hostname: facts?.hostname ?? '', facts };
     });
     // The holder of the address goes first, so that the address moves in both directions and ends where it was.
@@ -148,10 +129,10 @@ export function failoverDrill(
 
   /** The newest drill that any gateway knows of. */
   async function latest(): Promise<DrillReport | null> {
-    const asked = (await members()).map(
-      async (member) =>
-        (await call(member, { ask: 'drill-report' }, PEER_QUERY_TIMEOUT_MS)) ?? recordedReport(member.name),
-    );
+    const asked = (await members()).map(async ({ node, name, isSelf }) => {
+      const report = isSelf ? current : await sendRequest(others, node, DRILL_REPORT, {});
+      return report ?? recordedReport(name);
+    });
     const reports = (await Promise.all(asked)).filter((report) => report !== null);
     return reports.sort((a, b) => b.startedAtMs - a.startedAtMs)[0] ?? null;
   }
@@ -213,9 +194,10 @@ export function failoverDrill(
     const gateways = all.map(({ name, hostname }) => ({ name, hostname }));
     for (const gateway of drill.gateways) {
       const member = all.find(({ name }) => name === gateway);
-      const request = { ask: 'drill-round' as const, endpoints: [...endpoints], gateways, by };
-      const measurements =
-        member && (await call(member, request, ROUND_TIMING.limitMs + 2 * PEER_ACTION_TIMEOUT_MS));
+      const round = { endpoints: [...endpoints], gateways, by };
+      const measurements = member?.isSelf
+        ? await runOwnRound(round)
+        : member && (await sendRequest(others, member.node, DRILL_ROUND, round, ROUND_TIMEOUT_MS));
       if (!measurements) return [note('interrupted', { gateway })];
       current = { ...drill, rounds: [...(current?.rounds ?? []), { gateway, measurements }] };
       const problems = measurements
@@ -265,5 +247,10 @@ export function failoverDrill(
       return current;
     },
   };
-  return { service, answer: requestHandler(requestSchema, handle) };
+  const peerHandlers = [
+    peerHandler(DRILL_FACTS, ownFacts),
+    peerHandler(DRILL_REPORT, () => current),
+    peerHandler(DRILL_ROUND, runOwnRound),
+  ];
+  return { service, peerHandlers };
 }

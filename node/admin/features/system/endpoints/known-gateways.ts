@@ -2,7 +2,8 @@
 
 import { join } from 'node:path';
 import { z } from 'zod';
-import { requestHandler, requestOfKind, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { HOST_STATE } from '#node/admin/features/system/host/system-service.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { splitAddress } from '#node/cluster/peer/link/peer-client.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
@@ -12,7 +13,7 @@ import { writeDurable } from '#node/platform/files/write-durable.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { endpointsSchema, type Gateway, ownEndpoints } from './gateway-endpoints.ts';
 
-const REQUEST = { ask: 'endpoints' } as const;
+const ENDPOINTS = definePeerRequest('endpoints', z.object({}), endpointsSchema);
 /** By node ID. An older version reports only its host name. */
 const reportsSchema = z.record(z.string(), endpointsSchema.partial({ listeners: true }));
 const machineSchema = z.object({ state: endpointsSchema.pick({ hostname: true }) });
@@ -61,11 +62,12 @@ export async function queryEndpoints(deps: GatewaysDeps): Promise<Reports> {
   const queries = (await membersOf(deps))
     .filter(({ isThis }) => !isThis)
     .map(async ({ node, alive }) => {
-      const call = (ask: string) => sendRequest(deps.others, node, { ask });
       const report =
-        endpointsSchema.safeParse(await call(REQUEST.ask)).data ??
+        (await sendRequest(deps.others, node, ENDPOINTS, {})) ??
         before[node] ??
-        (alive ? machineSchema.safeParse(await call('machine')).data?.state : undefined);
+        (alive
+          ? machineSchema.safeParse(await sendRequest(deps.others, node, HOST_STATE, {})).data?.state
+          : undefined);
       return report ? [[node, report] as const] : [];
     });
   return Object.fromEntries((await Promise.all(queries)).flat());
@@ -79,4 +81,4 @@ export async function rememberEndpoints(deps: GatewaysDeps): Promise<void> {
 }
 
 export const endpointsHandler = (context: Pick<GatewaysDeps, 'settings' | 'layout'>) =>
-  requestHandler(requestOfKind(REQUEST.ask), () => ownEndpoints(context));
+  peerHandler(ENDPOINTS, () => ownEndpoints(context));

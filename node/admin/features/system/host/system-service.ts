@@ -1,4 +1,4 @@
-/** The cluster's hosts: this one directly, and the others through the same `peer` route as queue requests. */
+/** The cluster's hosts: this one directly, and the others through `peer`. */
 
 import { randomUUID } from 'node:crypto';
 import { setTimeout as wait } from 'node:timers/promises';
@@ -6,10 +6,9 @@ import { z } from 'zod';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
-import { requestHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
-import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { otherGatewaysIn } from '#node/storage/ledger/cluster-port.ts';
@@ -30,16 +29,18 @@ const POLL_MS = 500;
 const MEMBERS_WAIT_MS = 2000; // Even if `ledger` is down, this host must be visible so that the process can be restarted.
 
 const actor = z.object({ actor: z.string(), reason: z.string(), requestId: z.string(), atMs: z.number() });
-const requestSchema = z.discriminatedUnion('ask', [
-  z.object({ ask: z.literal('machine') }),
-  z.object({ ask: z.literal('machine-act'), request: machineRequest, by: actor }),
-]);
-type HostRequest = z.infer<typeof requestSchema>;
 
 interface HostResponse {
   readonly state?: MachineState;
   readonly refused?: string;
 }
+
+export const HOST_STATE = definePeerRequest('machine', z.object({}), z.custom<HostResponse>());
+const HOST_ACTION = definePeerRequest(
+  'machine-act',
+  z.object({ request: machineRequest, by: actor }),
+  z.custom<HostResponse>(),
+);
 
 interface SystemDeps extends RecordDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
@@ -53,6 +54,11 @@ const EVENTS: Readonly<Record<MachineRequest['act'], string>> = {
   power: 'HostPowerRequested',
   'route-password': 'RoutePasswordSet',
 };
+
+function toRefusal(error: unknown): HostResponse {
+  if (error instanceof AdminRefusal) return { refused: error.message };
+  throw error;
+}
 
 export function systemService(deps: SystemDeps, status: StatusService, daemon: PowerDeps['daemon'] = null) {
   const { settings, layout, cluster, others } = deps;
@@ -81,12 +87,8 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
     });
   }
 
-  async function call(node: string, query: HostRequest, withinMs: number): Promise<HostResponse | null> {
-    return (await sendRequest(others, node, query, withinMs)) as HostResponse | null;
-  }
-
   async function peerStartTime(node: string): Promise<number | null> {
-    const response = await call(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
+    const response = await sendRequest(others, node, HOST_STATE, {});
     return response?.state?.processes.find(({ name }) => name === 'peer')?.sinceMs ?? null;
   }
 
@@ -95,7 +97,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
     const sinceMs =
       request.act === 'restart' && request.process === 'peer' ? await peerStartTime(node) : null;
     const endMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
-    const response = await call(node, { ask: 'machine-act', request, by }, REMOTE_ACTION_TIMEOUT_MS);
+    const response = await sendRequest(others, node, HOST_ACTION, { request, by }, REMOTE_ACTION_TIMEOUT_MS);
     if (response !== null || sinceMs === null) return response;
     for (; performance.now() < endMs; await wait(POLL_MS)) {
       if (((await peerStartTime(node)) ?? sinceMs) !== sinceMs) return {};
@@ -103,22 +105,11 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
     return null;
   }
 
-  async function handle(query: HostRequest): Promise<HostResponse> {
-    try {
-      if (query.ask === 'machine') return { state: await localState() };
-      await runLocally(query.request, query.by);
-      return {};
-    } catch (error) {
-      if (error instanceof AdminRefusal) return { refused: error.message };
-      throw error;
-    }
-  }
-
   return {
     /** This one first. */
     async machines(): Promise<readonly MachineRow[]> {
       const rows = (await otherGateways()).map(async ({ node, name }) => {
-        const response = await call(node, { ask: 'machine' }, PEER_QUERY_TIMEOUT_MS);
+        const response = await sendRequest(others, node, HOST_STATE, {});
         return { name, isThis: false, state: response?.state ?? null };
       });
       const local = localState().then((state) => ({
@@ -151,12 +142,22 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       const request = { act: 'route-password', ...password } as const;
       await runLocally(request, by);
       const missing = (view ? otherGatewaysIn(view) : []).map(async ({ node, name }) => {
-        const query = { ask: 'machine-act', request, by: { ...by, requestId: randomUUID() } } as const;
-        const response = await call(node, query, PASSWORD_TIMEOUT_MS);
+        const query = { request, by: { ...by, requestId: randomUUID() } };
+        const response = await sendRequest(others, node, HOST_ACTION, query, PASSWORD_TIMEOUT_MS);
         return response === null || response.refused !== undefined ? [name] : [];
       });
       return { missingOn: (await Promise.all(missing)).flat() };
     },
-    answer: requestHandler(requestSchema, handle),
+    peerHandlers: [
+      peerHandler(HOST_STATE, () => localState().then((state) => ({ state }), toRefusal)),
+      peerHandler(HOST_ACTION, async ({ request, by }) => {
+        try {
+          await runLocally(request, by);
+          return {};
+        } catch (error) {
+          return toRefusal(error);
+        }
+      }),
+    ],
   };
 }

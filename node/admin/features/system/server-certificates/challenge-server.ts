@@ -10,9 +10,9 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { z } from 'zod';
 import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
-import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
-import { type OthersClient, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
+import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { CHALLENGE_PATH } from '#node/partners/key-server/serve-challenges.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
 import { isWildcard } from '#node/platform/config/wildcard-address.ts';
@@ -22,7 +22,6 @@ const REQUEST_TIMEOUT_MS = 10_000;
 const ABANDONED_AFTER_MS = 5 * 60_000; // The ordering gateway may die. It waits two minutes for a challenge.
 
 const requestSchema = z.object({
-  ask: z.literal('acme-challenges'),
   id: z.string(),
   port: z.number().int().min(1).max(65_535),
   address: z.union([z.ipv4(), z.ipv6()]).nullable(),
@@ -30,7 +29,11 @@ const requestSchema = z.object({
   answers: z.array(z.string()).nullable(),
 });
 type ChallengeRequest = z.infer<typeof requestSchema>;
-const responseSchema = z.object({ problem: z.string() });
+const ACME_CHALLENGES = definePeerRequest(
+  'acme-challenges',
+  requestSchema,
+  z.object({ problem: z.string() }),
+);
 
 export interface ChallengeDeps {
   readonly settings: Settings;
@@ -120,11 +123,9 @@ export function challengeServer({ settings, gateways, others }: ChallengeDeps) {
   /** One entry for each gateway: its problem, or an empty text. */
   async function broadcast(request: ChallengeRequest): Promise<string[]> {
     const own = await local.serve(request);
-    const replies = await gateways.ask((node) =>
-      others.waiting(node, JSON.stringify(request), PEER_QUERY_TIMEOUT_MS),
-    );
+    const replies = await gateways.ask((node) => sendRequest(others, node, ACME_CHALLENGES, request));
     const remote = replies.map(({ name, answer }) => {
-      const problem = responseSchema.safeParse(parseJsonOrNull(answer ?? '')).data?.problem ?? 'no response';
+      const problem = answer?.problem ?? 'no response';
       return problem && `${name}: ${problem}`;
     });
     return [own && replies.length > 0 ? `${settings.node}: ${own}` : own, ...remote];
@@ -132,7 +133,7 @@ export function challengeServer({ settings, gateways, others }: ChallengeDeps) {
 
   /** A gateway that cannot serve them does not stop the order, since the name may not lead to it. Rejects if none can. */
   const open: OpenChallenges = async ({ challengePort: port, challengeAddress: address }) => {
-    const request = { ask: 'acme-challenges', id: randomUUID(), port, address } as const;
+    const request = { id: randomUUID(), port, address };
     const answers: string[] = [];
     let results = await broadcast({ ...request, answers });
     if (!results.includes('')) throw new Error(results.join('; '));
@@ -148,11 +149,7 @@ export function challengeServer({ settings, gateways, others }: ChallengeDeps) {
 
   return {
     open,
-    /** Handles another gateway's request. Returns null for requests of other kinds. */
-    answer(request: unknown): Promise<unknown> | null {
-      const { data } = requestSchema.safeParse(request);
-      return data ? local.serve(data).then((problem) => ({ problem })) : null;
-    },
+    peerHandler: peerHandler(ACME_CHALLENGES, async (request) => ({ problem: await local.serve(request) })),
     keyAuthorization: async ({ token }: { token: string }) => local.answerTo(token) ?? null,
     stop: local.stop,
   };

@@ -43,7 +43,7 @@ export function serverCertificates(
     renewShared: sharedRenewal({ ...deps, gateway: deps.settings.node, keys, ...acme, order }),
     installShared: installer.poll,
     installHosts: hosts.poll,
-    answer: (request: unknown) => challenges.answer(request) ?? status.answer(request),
+    peerHandlers: [challenges.peerHandler, status.peerHandler],
     keyAuthorization: challenges.keyAuthorization,
     stop: challenges.stop,
   };

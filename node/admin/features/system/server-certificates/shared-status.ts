@@ -1,10 +1,9 @@
 /** The state of the shared certificates on every gateway, and their alerts. */
 
 import { z } from 'zod';
-import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { SHARING_SERVERS } from '#node/pki/tls/shared-certificate-file.ts';
 import type { ChallengeDeps } from './challenge-server.ts';
 import { covers, ownFileNames } from './describe-certificate.ts';
@@ -14,15 +13,14 @@ import { isDue, problemOf } from './renew-shared.ts';
 import type { SharedOnGateway } from './server-certificates-types.ts';
 import { isKeyExposed } from './shared-keys.ts';
 
-const REQUEST = { ask: 'shared-certificates' } as const;
-const requestSchema = z.object({ ask: z.literal(REQUEST.ask) });
-
 /** By server, for those that the gateway runs. `ownNames` are the names of its own certificate file. */
 const reportSchema = z.record(
   z.string(),
   z.object({ sha256: z.string().nullable(), problem: z.string(), ownNames: z.array(z.string()) }),
 );
 type Report = z.infer<typeof reportSchema>;
+
+const SHARED_CERTIFICATES = definePeerRequest('shared-certificates', z.object({}), reportSchema);
 
 /** `report` is null if the gateway did not respond. */
 export type GatewayReports = readonly { readonly name: string; readonly report: Report | null }[];
@@ -96,18 +94,11 @@ export function sharedStatus(
   return {
     /** This gateway first. */
     async reports(): Promise<GatewayReports> {
-      const replies = await gateways.ask((node) =>
-        others.waiting(node, JSON.stringify(REQUEST), PEER_QUERY_TIMEOUT_MS),
-      );
-      const remote = replies.map(({ name, answer }) => ({
-        name,
-        report: reportSchema.safeParse(parseJsonOrNull(answer ?? '')).data ?? null,
-      }));
+      const replies = await gateways.ask((node) => sendRequest(others, node, SHARED_CERTIFICATES, {}));
+      const remote = replies.map(({ name, answer }) => ({ name, report: answer }));
       return [{ name: settings.node, report: ownReport() }, ...remote];
     },
-    /** Handles another gateway's request. Returns null for requests of other kinds. */
-    answer: (request: unknown): Promise<unknown> | null =>
-      requestSchema.safeParse(request).success ? Promise.resolve(ownReport()) : null,
+    peerHandler: peerHandler(SHARED_CERTIFICATES, ownReport),
     alerts: async (nowMs: number): Promise<Alert[]> =>
       (
         await Promise.all([

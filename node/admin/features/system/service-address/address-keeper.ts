@@ -6,7 +6,7 @@
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { requestHandler, requestOfKind, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { type AddressPlan, ipAddress, sendHeartbeat } from '#node/host/address/address-port.ts';
@@ -27,7 +27,7 @@ import { type AddressReport, addressReport, type ReportRow } from './address-rep
 const HEARTBEAT_MS = 1000;
 const SURVEY_MS = 2000;
 const PROBE_TIMEOUT_MS = 1500;
-const REQUEST = { ask: 'service-address' } as const;
+const SERVICE_ADDRESS = definePeerRequest('service-address', z.object({}), addressReport);
 /** Without one of these, another gateway serves better. The helper checks `receive` itself. */
 const REQUIRED_PROCESSES: readonly ProcessName[] = ['ledger', 'keys', 'protect', 'send', 'portal', 'publish'];
 
@@ -60,12 +60,10 @@ export function addressKeeper({ settings, layout, gateways, others, socket }: Ke
   });
 
   async function survey(): Promise<(ReportRow & { node: string })[]> {
-    const responses = await gateways.ask((node) => sendRequest(others, node, REQUEST));
+    const responses = await gateways.ask((node) => sendRequest(others, node, SERVICE_ADDRESS, {}));
     return [
       { node: '', name: settings.node, isThis: true, report: ownReport() },
-      ...responses.map(({ node, name, answer }) => {
-        return { node, name, isThis: false, report: addressReport.safeParse(answer).data ?? null };
-      }),
+      ...responses.map(({ node, name, answer }) => ({ node, name, isThis: false, report: answer })),
     ];
   }
 
@@ -128,7 +126,7 @@ export function addressKeeper({ settings, layout, gateways, others, socket }: Ke
     /** The last two polls, newest first. Empty without virtual addresses. */
     recentSurveys: (): readonly (readonly ReportRow[])[] => surveys,
     plan,
-    answer: requestHandler(requestOfKind(REQUEST.ask), ownReport),
+    peerHandlers: [peerHandler(SERVICE_ADDRESS, ownReport)],
     jobs: [
       ...(hasAddresses ? [job('poll the service address', SURVEY_MS, refreshPeers)] : []),
       ...(socket && (hasAddresses || mayBeRunning)

@@ -1,9 +1,10 @@
 /** The settings of the whole cluster as seen from this gateway: its background jobs, its peers' reports and its alerts. */
 
+import { z } from 'zod';
 import { formatOf } from '#domain/kernel/log-format.ts';
 import { SECOND_MS } from '#domain/kernel/time-units.ts';
 import { type Alert, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { requestHandler, requestOfKind, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
@@ -23,7 +24,7 @@ export const SHARING_FORMAT = formatOf({ kind: 'SharedSettingsChanged', schema: 
 /** A gateway can lose its lease while it restarts, so it counts as down only after this long. */
 const RESTART_MS = 20 * SECOND_MS;
 
-const REQUEST = { ask: 'settings' } as const;
+const SETTINGS_REPORT = definePeerRequest('settings', z.object({}), reportSchema);
 
 interface ClusterSettingsDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view'>;
@@ -54,8 +55,8 @@ export function clusterSettings(deps: ClusterSettingsDeps, applier: SettingsAppl
       otherGatewaysIn(view).map(async ({ node, name, site, alive, reads }) => {
         const isDown = isLongAbsent(node, view.quorum && !alive);
         const isAsked = !isDown && reads >= SHARING_FORMAT;
-        const response = isAsked ? await sendRequest(others, node, REQUEST) : null;
-        return { name, site, isDown, report: reportSchema.safeParse(response).data ?? null };
+        const report = isAsked ? await sendRequest(others, node, SETTINGS_REPORT, {}) : null;
+        return { name, site, isDown, report };
       }),
     );
   }
@@ -115,7 +116,7 @@ export function clusterSettings(deps: ClusterSettingsDeps, applier: SettingsAppl
         ...(problem === '' ? [] : [createAlert('amber', 'settings-not-applied', { problem })]),
       ];
     },
-    answer: requestHandler(requestOfKind(REQUEST.ask), ownReport),
+    peerHandlers: [peerHandler(SETTINGS_REPORT, ownReport)],
   };
 }
 

@@ -17,7 +17,7 @@ import {
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
-import { requestHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server/api/service-deps.ts';
 import {
   commonVersions,
@@ -40,7 +40,7 @@ import {
   endOwnDrain,
   gatewayActor,
 } from './upgrade-drain.ts';
-import { type SurveyDeps, surveyor } from './upgrade-survey.ts';
+import { type SurveyDeps, surveyor, UPGRADE_FACTS } from './upgrade-survey.ts';
 
 export interface UpgradePlan {
   /** The requested version, or else the newest available; empty if there is none. */
@@ -95,8 +95,7 @@ export interface UpgradeStatus {
 
 const PROGRESS_TIMEOUT_MS = 3000; // The other gateway responds from memory.
 
-const requestSchema = z.object({ ask: z.enum(['upgrade-facts', 'upgrade-turn']) });
-const progressResponseSchema = z.object({ waitsFor: z.string() });
+const UPGRADE_PROGRESS = definePeerRequest('upgrade-turn', z.object({}), z.object({ waitsFor: z.string() }));
 
 export type Upgrades = ReturnType<typeof upgrades>;
 
@@ -111,15 +110,16 @@ export function upgrades(deps: UpgradeDeps, status: StatusService, installer: In
   /** Resolves to null if the gateway does not respond. */
   async function waitReasonOf(node: string): Promise<string | null> {
     if (node === (await cluster.view()).self) return job.waitsFor;
-    const response = await sendRequest(others, node, { ask: 'upgrade-turn' }, PROGRESS_TIMEOUT_MS);
-    return progressResponseSchema.safeParse(response).data?.waitsFor ?? null;
+    const response = await sendRequest(others, node, UPGRADE_PROGRESS, {}, PROGRESS_TIMEOUT_MS);
+    return response?.waitsFor ?? null;
   }
 
   return {
     service: upgradeService(deps, checks.survey, waitReasonOf),
-    answer: requestHandler(requestSchema, async ({ ask }) =>
-      ask === 'upgrade-facts' ? ownFacts() : { waitsFor: job.waitsFor },
-    ),
+    peerHandlers: [
+      peerHandler(UPGRADE_FACTS, ownFacts),
+      peerHandler(UPGRADE_PROGRESS, () => ({ waitsFor: job.waitsFor })),
+    ],
     /** Call every few seconds. Rejects with the event log's errors. */
     async poll(): Promise<void> {
       if (models.upgrade.last === null) return;

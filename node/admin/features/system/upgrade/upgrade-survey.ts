@@ -3,10 +3,11 @@
  * describes a gateway's health problem, and is empty if there is none. `offers` are the versions that apt can install.
  */
 
+import { z } from 'zod';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { allAlerts, isReady } from '#node/admin/features/monitoring/status/status-alerts.ts';
 import type { GatewayStatus, StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
-import { sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { definePeerRequest, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { type ObservedMember, observedMembers } from '#node/cluster/membership/member/seen-members.ts';
@@ -18,6 +19,8 @@ import { loadState } from '#node/storage/ledger/execute.ts';
 import { departureBy, isDrainedByOperator } from './upgrade-drain.ts';
 
 const FACTS_TIMEOUT_MS = 30_000; // The other gateway has to query apt.
+
+export const UPGRADE_FACTS = definePeerRequest('upgrade-facts', z.object({}), gatewayFacts);
 
 export interface SurveyDeps extends ServiceDeps {
   readonly cluster: Pick<ClusterClient, 'view' | 'details'>;
@@ -64,10 +67,8 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
     };
   }
 
-  async function factsOf(node: string): Promise<GatewayFacts | null> {
-    const response = await sendRequest(others, node, { ask: 'upgrade-facts' }, FACTS_TIMEOUT_MS);
-    return gatewayFacts.safeParse(response).data ?? null;
-  }
+  const factsOf = (node: string): Promise<GatewayFacts | null> =>
+    sendRequest(others, node, UPGRADE_FACTS, {}, FACTS_TIMEOUT_MS);
 
   return {
     ownFacts,

@@ -5,12 +5,12 @@ import { type FetchEntries, type FileJob, type FilePlan, planFile } from './plan
 
 export type ImportReply = FilePlan | { readonly refused: RefusalCode; readonly message: string };
 
-serveJobs<FileJob>((callMain) => (job): Promise<ImportReply> => {
-  const fetchEntries: FetchEntries = (request) =>
-    (callMain as unknown as (method: string, params: unknown) => ReturnType<FetchEntries>)(
-      'entries',
-      request,
-    );
+export interface ImportPort {
+  readonly entries: FetchEntries;
+}
+
+serveJobs<FileJob, ImportReply, ImportPort>((callMain) => (job) => {
+  const fetchEntries: FetchEntries = (request) => callMain('entries', request);
   return planFile(job, fetchEntries).catch((error: unknown) => {
     if (error instanceof AdminRefusal) return { refused: error.code, message: error.message };
     throw error;

@@ -4,10 +4,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Lock } from '#domain/kernel/lock.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
+import { callHandlers } from '#node/platform/ipc/port.ts';
 import { shrinkHeap } from '#node/platform/runtime/collect-garbage.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ImportRequest } from './import-types.ts';
-import type { ImportReply } from './import-worker.ts';
+import type { ImportPort, ImportReply } from './import-worker.ts';
 import type { FetchEntries, FileJob, FilePlan } from './plan-file.ts';
 import { maintainersOf } from './plan-import.ts';
 
@@ -59,7 +60,7 @@ async function run(models: ListModels, request: ImportRequest, commit: FileJob['
     books: [...models.policy.allInForce()].map(({ book }) => ({ book })),
     maintainers: maintainersOf(models),
   };
-  const pool = workerPool<FileJob, ImportReply>({
+  const pool = workerPool<FileJob, ImportReply, ImportPort>({
     entry: new URL('./import-worker.ts', import.meta.url),
     workers: 0, // No idle workers.
     perWorkerMax: 1,
@@ -67,7 +68,7 @@ async function run(models: ListModels, request: ImportRequest, commit: FileJob['
     youngMb: YOUNG_MB,
     timeoutMs: TIMEOUT_MS,
     workerData: null,
-    answer: (_method, params) => fetchEntries(params as Parameters<FetchEntries>[0]),
+    answer: callHandlers<ImportPort>({ entries: fetchEntries }),
   });
   const result = await pool.run(job, 'alone');
   await pool.stop(); // Its memory is free before the lists grow.

@@ -56,6 +56,7 @@ import type { CodeKeys } from '#node/pki/keys/restricted-ports.ts';
 import type { TimeStampRequest, TimeStampResponse } from '#node/pki/time-stamps/time-stamp-client.ts';
 import type { SignerQuery, SignerResult } from '#node/pki/validation/port.ts';
 import type { ClockDoubt } from '#node/platform/clock/clock-watch.ts';
+import type { Call } from '#node/platform/ipc/port.ts';
 import type { TopicQuery } from '#node/storage/trace/sent-messages.ts';
 import type { FirstUseOffer, FoundKeys, SentKey, SignerAnnouncement } from './discovered-keys.ts';
 
@@ -259,94 +260,94 @@ export interface UploadLinksRequest {
   readonly areAdded: boolean;
 }
 
-export interface Requests {
+export interface MainPort {
   /** Whether an order is waiting for this message. */
-  challengeExpected: [ChallengeMail, boolean];
+  challengeExpected(request: ChallengeMail): boolean;
   /**
    * `token` is the token part in the message; `problem` tells operators why the message is invalid. The response is
    * null if it is invalid, already answered or no longer expected.
    */
-  challengeResponse: [
-    ChallengeMail & { readonly token: string; readonly spoolId: string; readonly problem: string | null },
-    { readonly response: string | null },
-  ];
-  facts: [FactsRequest, FactsResponse];
-  /** The facts as of `request.receivedAtMs`, after a directory lookup of `users`. Null if no rules are known for then. */
-  factsAtAcceptance: [
-    {
-      readonly request: FactsRequest;
-      readonly users: readonly string[];
-      readonly isAdopted: boolean;
-      readonly logHead: LogHead | undefined;
+  challengeResponse(
+    request: ChallengeMail & {
+      readonly token: string;
+      readonly spoolId: string;
+      readonly problem: string | null;
     },
-    FactsResponse | null,
-  ];
+  ): { readonly response: string | null };
+  facts(request: FactsRequest): FactsResponse;
+  /** The facts as of `request.receivedAtMs`, after a directory lookup of `users`. Null if no rules are known for then. */
+  factsAtAcceptance(request: {
+    readonly request: FactsRequest;
+    readonly users: readonly string[];
+    readonly isAdopted: boolean;
+    readonly logHead: LogHead | undefined;
+  }): FactsResponse | null;
   /** Whether the `tls` method is possible. `error` says why the lookup failed. */
-  tlsMethod: [{ address: string; isThroughCloud: boolean }, TlsFacts & { readonly error?: string }];
+  tlsMethod(request: { address: string; isThroughCloud: boolean }): TlsFacts & { readonly error?: string };
   /** Looks these addresses up in the directories. Resolves on completion or timeout; the next `facts` has the results. */
-  people: [{ addresses: readonly string[] }, null];
+  people(request: { addresses: readonly string[] }): null;
   /** With `receivedAtMs`, the message may have to wait for a certificate from an external CA. */
-  signingKeys: [SigningKeysRequest & { receivedAtMs?: number }, SigningKeys];
+  signingKeys(request: SigningKeysRequest & { receivedAtMs?: number }): SigningKeys;
   /** Generated on first use, like signing keys. */
-  keysToSend: [{ address: string; kinds: readonly SignMethod[]; receivedAtMs?: number }, KeysToSend];
-  signer: [SignerQuery, SignerResult];
+  keysToSend(request: { address: string; kinds: readonly SignMethod[]; receivedAtMs?: number }): KeysToSend;
+  signer(request: SignerQuery): SignerResult;
   /** Reads one file in a confined process. */
-  readDocuments: [DocumentRequest, DocumentResponse];
-  timeStamp: [TimeStampRequest, TimeStampResponse];
+  readDocuments(request: DocumentRequest): DocumentResponse;
+  timeStamp(request: TimeStampRequest): TimeStampResponse;
   /** Resolves immediately, without waiting for anything to be recorded. */
-  announced: [SignerAnnouncement, null];
+  announced(request: SignerAnnouncement): null;
   /** Resolves immediately, like `announced`. */
-  sentKey: [SentKey, null];
+  sentKey(request: SentKey): null;
   /** Whether trust on first use is enabled for the address, and the key is neither decided nor pinned. */
-  wantsFirstUse: [{ address: string; id: string }, boolean];
+  wantsFirstUse(request: { address: string; id: string }): boolean;
   /** Resolves once an accepted key is recorded. */
-  firstUse: [FirstUseOffer, FirstUseOutcome];
+  firstUse(request: FirstUseOffer): FirstUseOutcome;
   /** Whether all these keys (by SHA-256 or fingerprint) are stored. Waits a few seconds for imports in progress. */
-  areKept: [{ ids: readonly string[] }, boolean];
-  /** The sources to query for this address, in order, and the total time that a message waits for them. */
-  keySources: [
-    { address: string; methods: readonly SignMethod[] },
-    /** `hasKey`: another message has just found a key. */
-    { sources: readonly string[]; waitMs: number; hasKey?: boolean },
-  ];
-  askKeySource: [{ source: string; address: string; withinMs: number }, LookupResult];
+  areKept(request: { ids: readonly string[] }): boolean;
+  /** The sources to query for this address, in order, and the total time that a message waits for them. `hasKey`: another message has just found a key. */
+  keySources(request: { address: string; methods: readonly SignMethod[] }): {
+    sources: readonly string[];
+    waitMs: number;
+    hasKey?: boolean;
+  };
+  askKeySource(request: { source: string; address: string; withinMs: number }): LookupResult;
   /** An external user's OpenPGP key in binary form; null if it is unknown or revoked. */
-  partnerKey: [{ fingerprint: string }, Uint8Array | null];
+  partnerKey(request: { fingerprint: string }): Uint8Array | null;
   /** Resolves once the keys are recorded. `possible` lists the methods now available for the recipient. */
-  foundKeys: [FoundKeys, { possible: readonly SignMethod[] }];
+  foundKeys(request: FoundKeys): { possible: readonly SignMethod[] };
   /** Returns null if there is nothing to report to the sender. */
-  phoneNumber: [PhoneNumberRequest, NumberOutcome | null];
-  pdfPassword: [PdfPasswordRequest, PdfPasswordResponse];
-  mailbox: [MailboxRequest, MailboxResponse];
-  /** Resolves once the recall is recorded for the webmail servers. */
+  phoneNumber(request: PhoneNumberRequest): NumberOutcome | null;
+  pdfPassword(request: PdfPasswordRequest): PdfPasswordResponse;
+  mailbox(request: MailboxRequest): MailboxResponse;
   /** Not part of `facts`, because a logo is large and most messages cause no notice. */
-  letterhead: [Pick<Notice, 'from' | 'to' | 'language'>, Letterhead];
+  letterhead(request: Pick<Notice, 'from' | 'to' | 'language'>): Letterhead;
   /** Remembered for later emails to this recipient. */
-  correspondence: [Correspondence, null];
-  markConversation: [{ keys: readonly string[]; marks: Marks }, { hasOtherGateways: boolean }];
-  takeBack: [RecallRequest, RecallResponse];
+  correspondence(request: Correspondence): null;
+  markConversation(request: { keys: readonly string[]; marks: Marks }): { hasOtherGateways: boolean };
+  /** Resolves once the recall is recorded for the webmail servers. */
+  takeBack(request: RecallRequest): RecallResponse;
   /** The recipients for whom the sender recalled the message while it was in the quarantine. */
-  recalledWhileWaiting: [{ spoolId: string; recipients: readonly string[] }, readonly string[]];
+  recalledWhileWaiting(request: { spoolId: string; recipients: readonly string[] }): readonly string[];
   /** Creates a link for each recipient, notifies the sender, and returns the text to add to each copy. */
-  uploadLinks: [UploadLinksRequest, ReadonlyMap<string, BodyNotice>];
+  uploadLinks(request: UploadLinksRequest): ReadonlyMap<string, BodyNotice>;
   /** The drafts with conditions on content that may apply to an organisation. `book` is left out for the `known` ones. */
-  contentDrafts: [
-    { organisation: string; known: readonly DraftVersion[] },
-    readonly (DraftVersion & { readonly book?: RuleSet })[],
-  ];
+  contentDrafts(request: {
+    organisation: string;
+    known: readonly DraftVersion[];
+  }): readonly (DraftVersion & { readonly book?: RuleSet })[];
   /** Whether an alert may be sent. `rules` is the rule names, joined. */
-  alertTurn: [{ to: string; rules: string }, AlertQuota];
+  alertTurn(request: { to: string; rules: string }): AlertQuota;
   /** The keys that may decrypt an old message for a user. `isUnconfirmed`: the traces that decide on domain keys were unavailable. */
-  entitledKeys: [{ address: string; ciphertext: string }, DecryptKeys & { readonly isUnconfirmed: boolean }];
-  openPgpSigners: [{ addresses: readonly string[] }, OpenPgpSigners];
+  entitledKeys(request: {
+    address: string;
+    ciphertext: string;
+  }): DecryptKeys & { readonly isUnconfirmed: boolean };
+  openPgpSigners(request: { addresses: readonly string[] }): OpenPgpSigners;
   /** Returns null if this version is still current. */
-  mailSigning: [{ version: string }, MailSigning | null];
+  mailSigning(request: { version: string }): MailSigning | null;
 }
 
-export type CallMain = <Q extends keyof Requests>(
-  request: Q,
-  params: Requests[Q][0],
-) => Promise<Requests[Q][1]>;
+export type CallMain = Call<MainPort>;
 
 export const ruleSetRefOf = ({ recipients, ruleBook }: FactsResponse, recipient: string): RuleSetRef =>
   withAddress(recipients, recipient)?.ruleBook ?? ruleBook;

@@ -5,6 +5,7 @@
  * and stays untrusted until an administrator decides. For a known key, only additions made by its owner are accepted. The status
  * identifies a signature made with an untrusted key as such.
  */
+
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fileNameOf } from '#domain/formats/mime/attachment.ts';
 import { firstValue } from '#domain/formats/mime/header.ts';
@@ -21,9 +22,10 @@ import {
   type OpenPgpKeyDescription,
 } from '#node/formats/crypto/openpgp/public-key.ts';
 import type { VerificationKey } from '#node/formats/crypto/openpgp/verify.ts';
+import { withOverrides } from '#node/platform/ipc/port.ts';
 import type { MailContent } from '../content/content.ts';
 import type { SentKey } from '../contracts/discovered-keys.ts';
-import type { CallMain, Requests } from '../contracts/requests.ts';
+import type { CallMain } from '../contracts/requests.ts';
 import type { UnwrapContext, UnwrapResult } from './layer.ts';
 import { unwrapLayers } from './unwrap-layers.ts';
 
@@ -99,13 +101,15 @@ const signatureOf = ({ layers }: UnwrapResult): Signature | undefined =>
 
 /** Adds the message's keys after the known ones, so that an operator's trust decision takes precedence. */
 function withExtraKeys(callMain: CallMain, updates: readonly MergedKey[]): CallMain {
-  return async (request, params) => {
-    const response = await callMain(request, params);
-    if (request !== 'openPgpSigners') return response;
-    const { keys } = response as Requests['openPgpSigners'][1];
-    const others = keys.filter(({ fingerprint }) => !updates.some((key) => key.fingerprint === fingerprint));
-    return { keys: [...others, ...updates] } as typeof response;
-  };
+  return withOverrides(callMain, {
+    async openPgpSigners(request) {
+      const { keys } = await callMain('openPgpSigners', request);
+      const others = keys.filter(
+        ({ fingerprint }) => !updates.some((key) => key.fingerprint === fingerprint),
+      );
+      return { keys: [...others, ...updates] };
+    },
+  });
 }
 
 /** Returns the unknown keys, and known keys merged with their updates. */

@@ -4,6 +4,7 @@ import { parseFrom } from '#domain/formats/address/address-list.ts';
 import type { SpoolHeader } from '#domain/formats/smtp/envelope.ts';
 import type { OpenedMail, Version } from '#domain/mail/stages.ts';
 import type { Verdict } from '#domain/mail/verdict.ts';
+import { withOverrides } from '#node/platform/ipc/port.ts';
 import { classify } from '../classify/gather-facts.ts';
 import type { MailContent } from '../content/content.ts';
 import type { CallMain, PolicyContext, PolicySnapshot, RequestFacts } from '../contracts/requests.ts';
@@ -75,8 +76,7 @@ export async function decryptOldMessage(
 
 /** An old message must not bring back a sender's old keys or algorithms. */
 const withoutLearning = (callMain: CallMain): CallMain =>
-  (async (request, params) =>
-    request === 'announced' || request === 'sentKey' ? null : callMain(request, params)) as CallMain;
+  withOverrides(callMain, { announced: () => null, sentKey: () => null });
 
 function outcomeOf({ layers, encryption }: Verdict): DecryptionOutcome {
   if (encryption === 'none') return 'not-encrypted';

@@ -2,13 +2,14 @@
  * Alert emails that a gateway cannot send itself. The gateways have separate folders, share one real log, and call each
  * other directly.
  */
+
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it, type TestContext } from 'node:test';
 import type { RunLevel } from '#domain/admin/system/machine-events.ts';
-import { handleAlertEmailRequest } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
+import { alertEmailHandler } from '#node/admin/features/monitoring/alerts/alert-emails.ts';
 import {
   createAlertMonitor,
   type MonitorDeps,
@@ -16,6 +17,7 @@ import {
 import { alertsService, channelAlerts } from '#node/admin/features/monitoring/alerts/alerts-service.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import type { Alert } from '#node/admin/server/api/alert-source.ts';
+import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { openQueueKey } from '#node/mail/send/queue/queue-key.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { serveHeartbeat } from '#node/platform/ipc/heartbeat.ts';
@@ -48,7 +50,9 @@ async function gatewayWith(t: TestContext, ...others: { parts: MonitorDeps }[]) 
     },
     others: {
       waiting: async (node, question) =>
-        JSON.stringify(await handleAlertEmailRequest(others[Number(node)]!.parts, JSON.parse(question))),
+        JSON.stringify(
+          await peerRequestTable([alertEmailHandler(others[Number(node)]!.parts)])(JSON.parse(question)),
+        ),
     },
   };
   const watching = { ...real.parts, alertMonitor: createAlertMonitor(parts) };
@@ -104,7 +108,7 @@ it("are accepted from another gateway only for a channel's address", async (t) =
   const { parts, queued } = await gatewayWith(t);
   const mail = { to: 'anna@example.org', subject: 'hello', lines: [] };
   assert.deepEqual(
-    [await handleAlertEmailRequest(parts, { ask: 'alarm-mail', mail }), queued()],
+    [await peerRequestTable([alertEmailHandler(parts)])({ ask: 'alarm-mail', mail }), queued()],
     [{ isQueued: false }, 0],
   );
 });

@@ -12,6 +12,7 @@ import { runHostAction, systemAlerts } from '#node/admin/features/system/host/lo
 import { systemService } from '#node/admin/features/system/host/system-service.ts';
 import { networkService } from '#node/admin/features/system/network/network-service.ts';
 import { identityIn } from '#node/admin/features/system/server-certificates/uploaded-files.ts';
+import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import type { NetworkDaemon } from '#node/host/network/network-port.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { hasStoredPassword, storedPasswordFile } from '#node/platform/config/route-passwords.ts';
@@ -102,7 +103,7 @@ describe('a machine', () => {
       writeFileSync(layout.clusterFile, '');
       const cluster = { view: async () => ({ self: `id-${node}`, members }) as unknown as ClusterView };
       const waiting = async (to: string, question: string) =>
-        to === 'id-b' ? JSON.stringify(await b.answer(JSON.parse(question))) : null;
+        to === 'id-b' ? JSON.stringify(await peerRequestTable(b.peerHandlers)(JSON.parse(question))) : null;
       const parts = {
         ...real.parts,
         layout,
@@ -123,7 +124,6 @@ describe('a machine', () => {
       /sealgate run send/,
     );
     await assert.rejects(a.act('gone', drain, real.by('sam')), /did not respond/);
-    assert.equal(b.answer({ ask: 'held' }), null);
 
     const route = {
       domain: '*',

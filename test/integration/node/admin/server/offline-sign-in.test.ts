@@ -3,8 +3,10 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, afterEach, before, beforeEach, describe, it } from 'node:test';
+import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { TOTP_STEP_MS, totpCode } from '#node/platform/auth/totp.ts';
 import { until } from '../../../../support/gateway/until.ts';
 import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
@@ -145,7 +147,7 @@ describe('with offline operation enabled', () => {
 
   it('another gateway cannot use up codes far in the future', async () => {
     const step = Math.floor(two.clock.nowMs / TOTP_STEP_MS) + 1000;
-    await two.all.b.parts.codes.answer({ ask: 'claim-code', operator: 'tina', step });
+    await peerRequestTable(two.all.b.parts.codes.peerHandlers)({ ask: 'claim-code', operator: 'tina', step });
     assert.equal(await signIn('b', codeOf('b')), 'signed-in');
   });
 });

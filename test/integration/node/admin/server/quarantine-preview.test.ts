@@ -6,11 +6,12 @@ import { describe, it, type TestContext } from 'node:test';
 import { ROLES } from '#domain/admin/operators/role.ts';
 import { previewSetting } from '#domain/admin/settings/log-settings.ts';
 import { mailActsDecider, mailStream } from '#domain/mail/mail-acts.ts';
-import { clusterQueue, serveQueueRequest } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import { clusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import { type LocalQueue, localQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import { previewService } from '#node/admin/features/mail/queue/preview-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { PERMISSIONS } from '#node/admin/server/api/access-rules.ts';
+import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform, recordSetting } from '#node/admin/server/api/service-deps.ts';
 import { scopesFor } from '#node/admin/server/rest/token-scope.ts';
@@ -53,7 +54,7 @@ async function twoGateways(t: TestContext) {
   } as unknown as OtherGateways;
   const empty = { held: () => [], candidates: () => [] } as unknown as LocalQueue;
   const queue = clusterQueue(empty, gateways, async (_, query) =>
-    JSON.stringify(await serveQueueRequest(there, JSON.parse(query))),
+    JSON.stringify(await peerRequestTable(queueHandlers(there))(JSON.parse(query))),
   );
   return {
     ...{ by, advance, quarantine, parts },

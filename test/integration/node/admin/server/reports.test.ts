@@ -1,4 +1,5 @@
 /** The reports on message encryption, from real journals and a real event log, on two gateways. */
+
 import assert from 'node:assert/strict';
 import {
   appendFileSync,
@@ -17,7 +18,7 @@ import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { describeReasons, reason } from '#domain/policy/reasons.ts';
 import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
 import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
-import { localReports, reportRequestSchema } from '#node/admin/features/monitoring/reports/local-reports.ts';
+import { localReports, reportHandlers } from '#node/admin/features/monitoring/reports/local-reports.ts';
 import { type EmailDeps, monthlyReportJob } from '#node/admin/features/monitoring/reports/report-email.ts';
 import { REPORT_METHODS } from '#node/admin/features/monitoring/reports/report-methods.ts';
 import { addMonths, monthOf, monthStartMs } from '#node/admin/features/monitoring/reports/report-month.ts';
@@ -25,6 +26,7 @@ import { openReportTally } from '#node/admin/features/monitoring/reports/report-
 import { reportsService } from '#node/admin/features/monitoring/reports/reports-service.ts';
 import type { MonthlyReport } from '#node/admin/features/monitoring/reports/reports-types.ts';
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
+import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { ALREADY_PROCESSED } from '#node/mail/protect/pipeline/contracts/report.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import type { QueueHeader } from '#node/storage/queue/queue-header.ts';
@@ -101,10 +103,7 @@ async function stage(t: TestContext) {
         this.write('protect', ...decisions);
         this.write('send', ...deliveries);
       },
-      answer: (request: unknown) =>
-        localReports(tally, (address) => models.people.organisationOf(address))(
-          reportRequestSchema.parse(request),
-        ),
+      reports: () => localReports(tally, (address) => models.people.organisationOf(address)),
       async restart(meanwhile: () => void, { isDemo = false } = {}) {
         await tally.close();
         meanwhile();
@@ -119,14 +118,19 @@ async function stage(t: TestContext) {
   const deps: EmailDeps = {
     ...real.parts,
     settings: { ...real.parts.settings, timeZone: ZONE },
-    localReports: first.answer,
+    localReports: {
+      month: (query) => first.reports().month(query),
+      steps: (query) => first.reports().steps(query),
+    },
     gateways: {
       self: () => ({ node: 'n1', name: 'gw-1' }),
       ask: async (query) => [{ node: 'n2', name: 'gw-2', answer: await query('n2') }],
     },
     others: {
       waiting: async (_node, text) =>
-        peer.isUp ? JSON.stringify(await second.answer(JSON.parse(text))) : null,
+        peer.isUp
+          ? JSON.stringify(await peerRequestTable(reportHandlers(second.reports()))(JSON.parse(text)))
+          : null,
     },
   };
   const service = reportsService(deps);

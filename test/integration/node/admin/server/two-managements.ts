@@ -1,4 +1,5 @@
 /** Two web servers on one real log and one real `keys`, each with read models and an outbox of its own, as in a cluster. */
+
 import { join } from 'node:path';
 import type { Role } from '#domain/admin/operators/role.ts';
 import { type CodeClaims, codeClaims } from '#node/admin/features/access/operators/code-claims.ts';
@@ -8,6 +9,7 @@ import { hashPassword } from '#node/admin/features/access/operators/password.ts'
 import { sessionOutbox } from '#node/admin/features/access/operators/session-outbox.ts';
 import { catchUp, type SignInDeps } from '#node/admin/features/access/operators/sign-in-deps.ts';
 import { signInService } from '#node/admin/features/access/operators/sign-in-service.ts';
+import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
@@ -78,7 +80,9 @@ export async function twoManagements(
       return { self: name, quorum: isWritable(), members } as unknown as ClusterView;
     };
     const waiting = async (node: string, request: string) =>
-      link.cutAt === null ? JSON.stringify(await claims.get(node)?.answer(JSON.parse(request))) : null;
+      link.cutAt === null
+        ? JSON.stringify(await peerRequestTable(claims.get(node)?.peerHandlers ?? [])(JSON.parse(request)))
+        : null;
     const layout = layoutOf(join(own.layout.root, name));
     const codes = codeClaims(
       { ...own, cluster: { view }, others: { waiting } },

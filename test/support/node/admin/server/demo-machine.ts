@@ -42,7 +42,7 @@ function demoSystem(nowMs: number, done: Done): AdminServices['system'] {
       done(`machine ${gateway} ${Object.values(request).join(' ')}`, by);
     },
     setRoutePassword: async () => ({ missingOn: [] }),
-    answer: () => null,
+    peerHandlers: [],
   };
 }
 

@@ -2,16 +2,18 @@
  * The queues and quarantines of several gateways as one paginated list, in every order, including gateways of an
  * earlier version.
  */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { clusterQueue, serveQueueRequest } from '#node/admin/features/mail/queue/cluster-queue.ts';
+import { clusterQueue, queueHandlers } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import type { LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import { heldQuerySchema, queuedQuerySchema } from '#node/admin/features/mail/queue/queue-protocol.ts';
 import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
 import { queuedList } from '#node/admin/features/mail/queue/queued-messages.ts';
+import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { listQueue } from '#node/storage/queue/queue-listing.ts';
@@ -56,7 +58,7 @@ type Answers = (question: string) => Promise<string | null>;
 const current =
   (own: LocalQueue): Answers =>
   async (text) =>
-    JSON.stringify(await serveQueueRequest(own, JSON.parse(text)));
+    JSON.stringify(await peerRequestTable(queueHandlers(own))(JSON.parse(text)));
 
 /** An earlier version rejects unknown parameters, and its responses have no `next`. */
 const earlier =
@@ -64,7 +66,7 @@ const earlier =
   async (text) => {
     const { question } = JSON.parse(text);
     if ('order' in question || 'after' in question || question.limit > 500) return null;
-    const answer = await serveQueueRequest(own, JSON.parse(text));
+    const answer = await peerRequestTable(queueHandlers(own))(JSON.parse(text));
     return JSON.stringify(answer, (name, value) =>
       /^(next|hasMoreDomains)$/.test(name) ? undefined : value,
     );

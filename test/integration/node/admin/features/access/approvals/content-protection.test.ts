@@ -4,6 +4,7 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
@@ -15,7 +16,7 @@ import { operatorsService } from '#node/admin/features/access/operators/operator
 import {
   clusterQueue,
   guardedRelease,
-  serveQueueRequest,
+  queueHandlers,
 } from '#node/admin/features/mail/queue/cluster-queue.ts';
 import type { LocalQueue } from '#node/admin/features/mail/queue/local-queue.ts';
 import type { QueueService } from '#node/admin/features/mail/queue/queue-types.ts';
@@ -23,6 +24,7 @@ import { certificatesService } from '#node/admin/features/pki/certificates/certi
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
@@ -53,7 +55,7 @@ function twoQueues(): QueueService {
     ],
   } as unknown as OtherGateways;
   return clusterQueue(queueOf('here'), gateways, async (_, query) =>
-    JSON.stringify(await serveQueueRequest(queueOf('there'), JSON.parse(query))),
+    JSON.stringify(await peerRequestTable(queueHandlers(queueOf('there')))(JSON.parse(query))),
   ) as QueueService;
 }
 

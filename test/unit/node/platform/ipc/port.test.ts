@@ -1,0 +1,141 @@
+/** A wrong call does not compile. tsconfig.json includes this file, so the type check fails if one of these ever does. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { z } from 'zod';
+import { GET_OUTLINE } from '#node/admin/features/mail/queue/queue-protocol.ts';
+import { peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { ServerClient } from '#node/mail/send/webmail/server-client.ts';
+import type { FrontEndParent, SessionHandle } from '#node/partners/webmail/front-end/front-end-calls.ts';
+import type { callSession } from '#node/partners/webmail/front-end/session-proxy.ts';
+import type { SessionParent } from '#node/partners/webmail/session/session-calls.ts';
+import type { KeysPort } from '#node/pki/keys/port.ts';
+import type { IpcClient } from '#node/platform/ipc/client.ts';
+import {
+  callHandlers,
+  type Handlers,
+  type Methods,
+  portClient,
+  withOverrides,
+} from '#node/platform/ipc/port.ts';
+import { ipcServer } from '#node/platform/ipc/server.ts';
+import { type RequestSchemas, validatedCalls } from '#node/platform/ipc/validated-calls.ts';
+import type { LedgerCalls, LedgerStreams } from '#node/storage/ledger/wire.ts';
+
+interface Greeter {
+  greet(request: { name: string; title?: string | undefined }): string;
+  count(): number;
+}
+
+// These functions are only compiled, never called.
+
+async function sockets(ledger: IpcClient<LedgerCalls, LedgerStreams>, keys: KeysPort): Promise<void> {
+  (await ledger.call('vaultGet', { name: 'a' })) satisfies Uint8Array | null;
+  // @ts-expect-error: no such method.
+  await ledger.call('vaultGte', { name: 'a' });
+  // @ts-expect-error: no such field.
+  await ledger.call('vaultGet', { nmae: 'a' });
+  // @ts-expect-error: it takes no request.
+  await ledger.call('purge', { name: 'a' });
+  // @ts-expect-error: the result may be null.
+  (await ledger.call('vaultGet', { name: 'a' })) satisfies Uint8Array;
+  // @ts-expect-error: a call is not a stream.
+  ledger.stream('status', null, () => {});
+  // @ts-expect-error: the handler of another method.
+  ({ ...keys, sign: keys.mac }) satisfies Handlers<KeysPort>;
+  const onFault = (): void => {};
+  // @ts-expect-error: a server must name its port.
+  await ipcServer('socket', { calls: { count: () => 1 }, onFault });
+  // @ts-expect-error: a handler is missing.
+  await ipcServer<Greeter>('socket', { calls: { count: () => 1 }, onFault });
+  // @ts-expect-error: a handler that the port does not allow.
+  await ipcServer<Greeter>('socket', { calls: { greet: () => '', count: () => 1, erase() {} }, onFault });
+}
+
+function tables(): void {
+  // @ts-expect-error: a method is missing.
+  ({ greet: true }) satisfies Methods<Greeter>;
+  type Schema = RequestSchemas<Greeter>['greet'];
+  const title = z.string().optional();
+  z.strictObject({ name: z.string(), title }) satisfies Schema;
+  // @ts-expect-error: a field has the wrong type.
+  z.strictObject({ name: z.number(), title }) satisfies Schema;
+  // @ts-expect-error: it would reject a request that has the optional field.
+  z.strictObject({ name: z.string() }) satisfies Schema;
+}
+
+async function threads(callMain: CallMain): Promise<void> {
+  // @ts-expect-error: the request of another method.
+  await callMain('partnerKey', { ids: [] });
+  // @ts-expect-error: the wrong result.
+  withOverrides(callMain, { areKept: () => 'yes' });
+}
+
+async function webmail(session: SessionParent, frontEnd: FrontEndParent, link: ServerClient): Promise<void> {
+  // @ts-expect-error: no such method.
+  await session.setNwe({ name: 'a', is: true });
+  // @ts-expect-error: no such field.
+  await session.setNew({ nmae: 'a', is: true });
+  // @ts-expect-error: its request is empty.
+  await session.items({ name: 'a' });
+  // @ts-expect-error: only a session may call it.
+  await frontEnd.closeAccount({});
+  // @ts-expect-error: the route has another placeholder.
+  await link.getSeen({ params: { name: 'a' } });
+}
+
+async function signIn(call: typeof callSession, session: SessionHandle): Promise<void> {
+  // @ts-expect-error: the form is incomplete.
+  await call(session, 'open', { address: 'a' });
+}
+
+async function gateways(others: OthersClient): Promise<void> {
+  // @ts-expect-error: no such field.
+  await sendRequest(others, 'node', GET_OUTLINE, { id: 'a' });
+  // @ts-expect-error: the response of another request.
+  peerHandler(GET_OUTLINE, () => ({ candidates: [] }));
+}
+
+void [sockets, tables, threads, webmail, signIn, gateways];
+
+describe('a port client', () => {
+  const echo = async (method: string, request: unknown) => [method, request];
+  const client = portClient<Greeter>({ greet: true, count: true }, echo);
+
+  it('sends the name of each method, and null if there is no request', async () => {
+    assert.deepEqual(await client.greet({ name: 'Ada' }), ['greet', { name: 'Ada' }]);
+    assert.deepEqual(await client.count(), ['count', null]);
+  });
+
+  it('can be awaited and spread', async () => {
+    assert.equal(await Promise.resolve(client), client);
+    assert.deepEqual(Object.keys({ ...client }), ['greet', 'count']);
+  });
+});
+
+describe('handlers', () => {
+  const greeter: Handlers<Greeter> = { greet: ({ name }) => `Hello, ${name}`, count: () => 1 };
+
+  it('are never inherited', async () => {
+    const call = callHandlers<Greeter>(greeter) as (method: string, request: null) => Promise<unknown>;
+    for (const method of ['constructor', 'toString', '__proto__', 'then'])
+      await assert.rejects(call(method, null), /unknown request/);
+  });
+
+  it('can be overridden one by one', async () => {
+    const call = withOverrides(callHandlers<Greeter>(greeter), { count: () => 2 });
+    assert.deepEqual([await call('count', null), await call('greet', { name: 'Ada' })], [2, 'Hello, Ada']);
+  });
+
+  it('with schemas serve only those methods, and only valid requests', async () => {
+    const greet = z.strictObject({ name: z.string().max(3), title: z.string().optional() });
+    const calls = validatedCalls<Pick<Greeter, 'greet'>>({ greet }, greeter);
+    assert.deepEqual(Object.keys(calls), ['greet']);
+    assert.equal(await calls.greet({ name: 'Ada' }), 'Hello, Ada');
+    await assert.rejects(async () => calls.greet({ name: 'Grace' }), {
+      code: 'malformed',
+      message: 'malformed',
+    });
+  });
+});
