@@ -105,7 +105,7 @@ export function dryRunLookups(
     organisationOfListener: listenersOf(settings),
     nowMs,
   });
-  return withOverrides(handle, {
+  return withOverrides<MainPort>(handle, {
     async facts(request) {
       const facts = await handle('facts', request);
       const { restrictedTo } = request;

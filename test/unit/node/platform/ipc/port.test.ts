@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { GET_OUTLINE } from '#node/admin/features/mail/queue/queue-protocol.ts';
 import { peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
-import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { ServerClient } from '#node/mail/send/webmail/server-client.ts';
 import type { FrontEndParent, SessionHandle } from '#node/partners/webmail/front-end/front-end-calls.ts';
 import type { callSession } from '#node/partners/webmail/front-end/session-proxy.ts';
@@ -68,8 +68,9 @@ function tables(): void {
 async function threads(callMain: CallMain): Promise<void> {
   // @ts-expect-error: the request of another method.
   await callMain('partnerKey', { ids: [] });
+  withOverrides<MainPort>(callMain, { areKept: () => true });
   // @ts-expect-error: the wrong result.
-  withOverrides(callMain, { areKept: () => 'yes' });
+  withOverrides<MainPort>(callMain, { areKept: () => 'yes' });
 }
 
 async function webmail(session: SessionParent, frontEnd: FrontEndParent, link: ServerClient): Promise<void> {
@@ -124,7 +125,7 @@ describe('handlers', () => {
   });
 
   it('can be overridden one by one', async () => {
-    const call = withOverrides(callHandlers<Greeter>(greeter), { count: () => 2 });
+    const call = withOverrides<Greeter>(callHandlers<Greeter>(greeter), { count: () => 2 });
     assert.deepEqual([await call('count', null), await call('greet', { name: 'Ada' })], [2, 'Hello, Ada']);
   });
 
