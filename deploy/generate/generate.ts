@@ -13,6 +13,10 @@ const GENERATORS: Readonly<Record<string, () => Promise<string>>> = {
     (await import('./answer-schemas.ts')).generateResponseSchemas(),
   'admin-ui/src/api/input-bounds.ts': async () => (await import('./input-bounds.ts')).generateInputBounds(),
   'docs/reference/role-matrix.md': async () => (await import('./role-matrix.ts')).generateRoleMatrix(),
+  'admin-ui/src/pages/system/settings/declared-settings.ts': async () =>
+    (await import('./setting-forms.ts')).generateSettingForms(),
+  'docs/reference/setting-matrix.md': async () =>
+    (await import('./setting-matrix.ts')).generateSettingMatrix(),
   'docs/reference/cli.md': async () => (await import('./cli-reference.ts')).generateCliReference(),
 };
 

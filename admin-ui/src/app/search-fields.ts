@@ -1,4 +1,4 @@
-/** The form fields that the global search finds, besides the entries of `sealgate.yaml`. */
+/** The form fields that the global search finds, besides the entries of `sealgate.yaml` and the switches of settings. */
 import type { TFunction } from 'i18next';
 
 interface Form {
@@ -40,7 +40,7 @@ export const FORMS: readonly Form[] = [
     ],
   },
   { page: 'policy', labels: ['action.field'] },
-  { page: 'quarantine', labels: ['digest.title', 'preview.setting'] },
+  { page: 'quarantine', labels: ['digest.title'] },
   { page: 'pdf', tab: 'policy', labels: ['pdf.policy'] },
   { page: 'pdf', tab: 'templates', labels: ['pdf.template.title', 'pdf.template.page', 'pdf.template.text'] },
   { page: 'webmail', tab: 'policy', labels: ['webmail.policy'] },
@@ -60,7 +60,6 @@ export const FORMS: readonly Form[] = [
   { page: 'limits', labels: ['limits.field', 'providers.field'] },
   { page: 'connectionRules', labels: ['connectionRules.form.field'] },
   { page: 'devices', labels: ['devices.field'] },
-  { page: 'outboundTls', labels: ['tlsMethod.field'] },
   { page: 'scanners', labels: ['scanners.field'] },
   { page: 'network', labels: ['network.field'] },
   { page: 'backup', labels: ['backup.field'] },

@@ -1,4 +1,5 @@
 /** What the global search finds. Each source is searched only if the operator may see it. */
+
 import { useDebouncedValue } from '@mantine/hooks';
 import { useQueries } from '@tanstack/react-query';
 import type { LinkProps } from '@tanstack/react-router';
@@ -8,6 +9,7 @@ import { type QueryScope, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { addressLink, domainLink } from '#ui/components/address-link.tsx';
 import { formatDateTime } from '#ui/components/format.tsx';
+import { SWITCHES } from '#ui/pages/system/settings/declared-settings.ts';
 import { searchableSettings } from '#ui/pages/system/settings/setting-texts.ts';
 import { MENU, PAGES } from './navigation.ts';
 import { FORMS, fieldLabels } from './search-fields.ts';
@@ -134,7 +136,11 @@ function useLocalResults(search: string): { before: ResultGroup[]; after: Result
       link: linkTo(formPage ? { to: formPage } : { to: '/system/settings', search: { open: name } }),
     }),
   );
-  const fields = FORMS.flatMap((form) => {
+  const switches: typeof FORMS = SWITCHES.map(({ name, page }) => ({
+    page,
+    labels: [`switches.${name}.label`],
+  }));
+  const fields = [...FORMS, ...switches].flatMap((form) => {
     const page = offered.find(({ name }) => name === form.page);
     if (!page) return [];
     const detail = t(`nav.page.${page.name}`);

@@ -102,7 +102,7 @@ interface FieldInputProps {
 function FieldInput({ topic, field, form, isFirst }: FieldInputProps) {
   const { t } = useTranslation();
   const id = idOf(field);
-  const name = t(`${topic}.field.${id}`);
+  const name = t(field.labelKey ?? `${topic}.field.${id}`);
   const { value, onChange, error } = form.field(id);
   const texts = {
     label: field.unit ? `${name} (${t(`record.unit.${field.unit}`)})` : name,

@@ -12,6 +12,8 @@ const UNITS = { megabytes: 1024 ** 2, seconds: 1000, minutes: 60_000, hours: 3_6
 export interface Field {
   /** The key, or `parent.child`. */
   readonly path: string;
+  /** The key of its label, if that is not among the form's own texts. */
+  readonly labelKey?: string;
   /** A `list` is separated by commas, and `lines` by line breaks. A `password` is not part of the record. */
   readonly kind: 'text' | 'list' | 'lines' | 'number' | 'numbers' | 'choice' | 'switch' | 'password';
   /** The empty choice removes the key. */

@@ -105,7 +105,7 @@ describe('the connection rules page', () => {
       await save();
       await row('Maximum message size').filter({ hasText: shown }).waitFor();
     }
-    await row('Concurrent connections').filter({ hasText: 'Gateway settings' }).waitFor();
+    await row('Concurrent incoming connections').filter({ hasText: 'Gateway settings' }).waitFor();
   });
 
   it('reads a typed dot as a thousands separator in a count, and as a decimal point in a size', async () => {

@@ -164,8 +164,8 @@ describe('the mail flow forms', () => {
     await saved('approved as an encryption method');
     assert.ok(file().send.routes.some(({ tlsMethod }: { tlsMethod?: boolean }) => tlsMethod));
     await press('Edit: TLS as an encryption method');
-    assert.match(await field('Excluded domains').inputValue(), /^gmail\.com\n/);
-    await field('Excluded domains').fill('gmail.com\nfreemail.example');
+    assert.match(await field('Domains excluded from verified TLS').inputValue(), /^gmail\.com\n/);
+    await field('Domains excluded from verified TLS').fill('gmail.com\nfreemail.example');
     await look('tls-method');
     await save();
     await page.getByText('Excluded domains (2): gmail.com, freemail.example').waitFor();

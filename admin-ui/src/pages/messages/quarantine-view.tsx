@@ -11,6 +11,7 @@ import { RowButton } from '#ui/components/buttons.tsx';
 import { EmptyState, Surface } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { NoResults } from '#ui/components/lists.tsx';
+import { SettingSwitches } from '#ui/pages/system/settings/setting-switches.tsx';
 import { CursorTable, gatewayGaps, useCursorPages } from './cursor-table.tsx';
 import { DigestCard } from './digest-card.tsx';
 import { ActionButtons, quarantineActions, RowActions, useMessageActions } from './message-actions.tsx';
@@ -18,7 +19,6 @@ import { describeRow, messageColumns, type TrackedMessage } from './message-colu
 import { ChoiceFilter, FilterBar, oneOf, useTrackingUrl } from './message-filters.tsx';
 import { summariesOf } from './part-summaries.ts';
 import { usePreview } from './preview-dialog.tsx';
-import { PreviewSettingCard } from './preview-setting.tsx';
 
 const KINDS = [
   'rule',
@@ -146,7 +146,7 @@ export function QuarantineView() {
         {preview.dialog}
       </Surface>
       {can('queue.digest') && <DigestCard />}
-      {can('queue.previewSettings') && <PreviewSettingCard />}
+      <SettingSwitches page="quarantine" />
     </>
   );
 }

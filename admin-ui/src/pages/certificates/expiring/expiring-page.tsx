@@ -1,11 +1,9 @@
 /** Upcoming expiries, first those that need an operator. Those that the gateway renews are folded away. */
 
-import { Button, Group, SegmentedControl, Switch } from '@mantine/core';
+import { Button, Group, SegmentedControl } from '@mantine/core';
 import { IconCalendarCheck, IconChevronDown, IconChevronRight } from '@tabler/icons-react';
-import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import { viewedNowMs } from '#ui/api/past.ts';
 import { trpc } from '#ui/api/query-client.ts';
@@ -17,9 +15,8 @@ import { EmptyList, PageHeader } from '#ui/components/layout.tsx';
 import { certificateLink, TextLink } from '#ui/components/links.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { PagedTable } from '#ui/components/lists.tsx';
-import { ErrorNotice } from '#ui/components/notice.tsx';
-import { useAction } from '#ui/components/use-action.ts';
 import { useRestoredState } from '#ui/components/use-restored-state.ts';
+import { SettingSwitches } from '#ui/pages/system/settings/setting-switches.tsx';
 import { shortName } from '../certificate-text.ts';
 import { ImportDialog } from '../import-dialog.tsx';
 import { RemedyButton } from './remedy-button.tsx';
@@ -110,32 +107,10 @@ export function ExpiringPage() {
         </SubtleButton>
       </Group>
       {showsAutomatic && <PagedTable {...tableOf('automatic')} columns={columns} />}
-      <OwnerNotices />
+      <SettingSwitches page="expiring" />
     </>
   );
 }
 
 const adviceOf = ({ what, isImported }: ExpiringRow): string =>
   isImported ? 'ending.extend' : `ending.what.${what}.next`;
-
-/** Turns on email notices to users whose certificate is expiring and cannot be renewed by the gateway. */
-function OwnerNotices() {
-  const { t } = useTranslation();
-  const can = useCan();
-  const query = useQuery(trpc.certificates.ownerNotices.queryOptions());
-  const setEnabled = (wanted: boolean) => api.certificates.chooseOwnerNotices.mutate({ wanted });
-  const choose = useAction(setEnabled, { invalidates: [trpc.certificates.ownerNotices] });
-  if (!query.data) return <ErrorNotice error={query.error} />;
-  return (
-    <>
-      <Switch
-        label={t('ending.owners.label')}
-        description={t('ending.owners.text')}
-        checked={query.data.wanted}
-        disabled={!can('certificates.chooseOwnerNotices') || choose.isPending}
-        onChange={(event) => choose.mutate(event.currentTarget.checked)}
-      />
-      <ErrorNotice error={choose.error} />
-    </>
-  );
-}

@@ -29,6 +29,8 @@ export function LimitsCard({ title, fields, record, note, canEdit, sourceOf, onS
   function formatValue(field: Field): string {
     const value = valueAt(record, field.path) ?? field.fallback;
     if (field.kind === 'choice') return t(`limits.choice.${idOf(field)}.${value}`);
+    if (field.kind === 'switch') return t(value ? 'settings.on' : 'settings.off');
+    if (field.kind === 'lines') return [value].flat().join(', ');
     const format = (amount: number): string =>
       field.unit === 'megabytes'
         ? formatBytes(amount)
@@ -54,7 +56,11 @@ export function LimitsCard({ title, fields, record, note, canEdit, sourceOf, onS
         rows={fields}
         rowKey={idOf}
         columns={[
-          { label: t('settings.entry'), value: (field) => t(`limits.field.${idOf(field)}`), width: '45%' },
+          {
+            label: t('settings.entry'),
+            value: (field) => t(field.labelKey ?? `limits.field.${idOf(field)}`),
+            width: '45%',
+          },
           { label: t('settings.value'), value: formatValue, width: '30%' },
           { label: t('settings.source'), value: sourceOf },
         ]}

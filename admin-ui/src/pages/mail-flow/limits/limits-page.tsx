@@ -1,4 +1,5 @@
 /** The limits for receiving mail, which are in the event log, and those for delivering it, which are settings. */
+
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
@@ -6,16 +7,19 @@ import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { PageHeader } from '#ui/components/layout.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
-import { type ConfigRecord, type Field, valueAt, withValue } from '#ui/components/record.ts';
+import type { ConfigRecord, Field } from '#ui/components/record.ts';
 import { type RecordList, RecordTable } from '#ui/components/record-list.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import {
+  editedValues,
   SaveNote,
   SourceNotice,
+  settingsRecord,
   settingValue,
   useSettingsForm,
 } from '#ui/pages/system/settings/setting-form.tsx';
+import { settingFields } from '#ui/pages/system/settings/setting-texts.ts';
 import {
   type SettingsState,
   useScopeName,
@@ -24,12 +28,8 @@ import {
 import { LimitsCard } from './limits-card.tsx';
 
 const INCOMING: readonly Field[] = [
-  { path: 'sizeBytesMax', kind: 'number', unit: 'megabytes', min: 0.1, max: 2048 },
-  { path: 'recipientsMax', kind: 'number', max: 100_000 },
-  { path: 'connectionsMax', kind: 'number', max: 100_000 },
-  { path: 'connectionsPerPeerMax', kind: 'number', max: 100_000 },
-  { path: 'idleTimeoutMs', kind: 'number', unit: 'seconds', min: 5, max: 3600 },
-  { path: 'receivedLinesMax', kind: 'number', max: 1000 },
+  // The connection policy overrides these settings, under their names within `receive`.
+  ...settingFields('receiving').map((field) => ({ ...field, path: field.path.replace('receive.', '') })),
   ...['peerName', 'heloName', 'senderDomain', 'recipientDomain'].map(
     (check): Field => ({
       path: `dns.${check}`,
@@ -41,14 +41,7 @@ const INCOMING: readonly Field[] = [
   { path: 'sessionLog', kind: 'choice', choices: ['none', 'sessions', 'commands'], isWide: true },
 ];
 
-const OUTGOING: readonly Field[] = [
-  { path: 'send.lifetimeMs', kind: 'number', unit: 'hours', max: 720 },
-  { path: 'send.delayNoticeAfterMs', kind: 'number', unit: 'hours', min: 0.25, max: 720 },
-  { path: 'send.retryAfterMs', kind: 'numbers', unit: 'minutes', max: 1440 },
-  { path: 'send.perDestinationMax', kind: 'number', max: 1000 },
-  { path: 'send.connectTimeoutMs', kind: 'number', unit: 'seconds', min: 5, max: 600 },
-  { path: 'send.idleTimeoutMs', kind: 'number', unit: 'seconds', min: 30, max: 3600 },
-];
+const OUTGOING = settingFields('delivery');
 
 const PROVIDERS = 'send.providers';
 const PROVIDER_FIELDS: readonly Field[] = [
@@ -127,15 +120,13 @@ function OutgoingLimits({ state }: { state: SettingsState }) {
       <LimitsCard
         title={t('limits.outgoing')}
         fields={OUTGOING}
-        record={names.reduce((record, name) => withValue(record, name, settingValue(state, name)), {})}
+        record={settingsRecord(state, names)}
         note={<SaveNote state={state} names={names} />}
         canEdit={({ path }) => form.canEdit(path)}
         sourceOf={({ path }) =>
           scopeName(state.entries.find(({ name }) => name === path)?.source ?? 'default')
         }
-        onSave={(edited, paths, reason) =>
-          form.save(Object.fromEntries(paths.map((path) => [path, valueAt(edited, path)])), reason)
-        }
+        onSave={(edited, paths, reason) => form.save(editedValues(state, edited, paths), reason)}
       />
       <RecordTable
         list={providers}

@@ -1,27 +1,28 @@
 /** The settings of the rules' `tls` method: excluded domains, and how long it waits for an unreachable server. */
+
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { formatDuration } from '#ui/components/format.tsx';
 import { Surface } from '#ui/components/layout.tsx';
-import { type ConfigRecord, changedFields, type Field, valueAt, withValue } from '#ui/components/record.ts';
+import { type ConfigRecord, changedFields } from '#ui/components/record.ts';
 import { RecordDialog } from '#ui/components/record-dialog.tsx';
 import { BodyText, Hint } from '#ui/components/text.tsx';
 import {
+  editedValues,
   SaveNote,
   SourceNotice,
+  settingsRecord,
   settingValue,
   useSettingsForm,
 } from '#ui/pages/system/settings/setting-form.tsx';
+import { settingFields } from '#ui/pages/system/settings/setting-texts.ts';
 import type { SettingsState } from '#ui/pages/system/settings/settings-change.tsx';
 
 const EXCLUDED = 'send.tlsExcludedDomains';
 const FALLBACK = 'send.tlsFallbackAfterMs';
-const NAMES = [EXCLUDED, FALLBACK];
-const FIELDS: readonly Field[] = [
-  { path: EXCLUDED, kind: 'lines', syntax: 'domain', isWide: true },
-  { path: FALLBACK, kind: 'number', unit: 'minutes', max: 7200, isWide: true },
-];
+const FIELDS = settingFields('tlsMethod').map((field) => ({ ...field, isWide: true }));
+const NAMES = FIELDS.map(({ path }) => path);
 const EXAMPLES = 4;
 
 export function TlsMethod({ state }: { state: SettingsState }) {
@@ -32,8 +33,7 @@ export function TlsMethod({ state }: { state: SettingsState }) {
   const examples = [...excluded.slice(0, EXAMPLES), ...(excluded.length > EXAMPLES ? ['…'] : [])].join(', ');
   const editable = FIELDS.filter(({ path }) => form.canEdit(path));
   const title = t('tlsMethod.title');
-  const open = (): void =>
-    setOpened(NAMES.reduce((record, name) => withValue(record, name, settingValue(state, name)), {}));
+  const open = (): void => setOpened(settingsRecord(state, NAMES));
   const edit = editable.length > 0 && (
     <SecondaryButton size="xs" aria-label={`${t('record.edit')}: ${title}`} onClick={open}>
       {t('record.edit')}
@@ -63,7 +63,7 @@ export function TlsMethod({ state }: { state: SettingsState }) {
           record={opened}
           onSave={(edited, reason, texts) => {
             const paths = changedFields(editable, opened, texts).map(({ path }) => path);
-            return form.save(Object.fromEntries(paths.map((path) => [path, valueAt(edited, path)])), reason);
+            return form.save(editedValues(state, edited, paths), reason);
           }}
           onClose={() => setOpened(null)}
         >

@@ -1,4 +1,5 @@
 /** Reads and saves settings for a form, and says where their values are stored. */
+
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { TextError } from '#ui/api/error-text.ts';
@@ -7,6 +8,7 @@ import { invalidate } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { ButtonLink } from '#ui/components/links.tsx';
 import { Notice } from '#ui/components/notice.tsx';
+import { type ConfigRecord, valueAt, withValue } from '#ui/components/record.ts';
 import { Hint } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { settingLabel } from './setting-texts.ts';
@@ -17,6 +19,20 @@ const entryOf = ({ entries }: SettingsState, name: string): SettingsEntry | unde
 
 export const settingValue = <Value,>(state: SettingsState, name: string): Value | undefined =>
   JSON.parse(entryOf(state, name)?.json || 'null') ?? undefined;
+
+/** The values of these settings, as the record that a form edits. */
+export const settingsRecord = (state: SettingsState, names: readonly string[]): ConfigRecord =>
+  names.reduce((record, name) => withValue(record, name, settingValue(state, name)), {});
+
+/** The values to save from an edited record. A switch that is off is missing there, which would restore its default. */
+export function editedValues(
+  state: SettingsState,
+  edited: ConfigRecord,
+  names: readonly string[],
+): Record<string, unknown> {
+  const whenMissing = (name: string) => (settingValue(state, name) === true ? false : undefined);
+  return Object.fromEntries(names.map((name) => [name, valueAt(edited, name) ?? whenMissing(name)]));
+}
 
 /** A form shows the value that applies to this gateway, so it changes the value where that comes from. */
 function scopeOf(state: SettingsState, name: string): string {

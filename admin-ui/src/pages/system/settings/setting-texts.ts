@@ -1,18 +1,40 @@
-/** The labels and search terms of the settings, and the pages that have a form for them. */
+/** The labels and search terms of the settings, and the forms that show them. */
 import type { TFunction } from 'i18next';
+import type { Field } from '#ui/components/record.ts';
+import { FILE_SETTINGS } from './declared-settings.ts';
 
 const FORM_PAGES = {
-  '/mail-flow/routes': /^send\.routes$/,
-  '/mail-flow/listeners': /^receive\.(?:listeners|submission)$/,
-  '/mail-flow/scanners': /^scan\.scanners$/,
-  '/mail-flow/limits': /^receive\.(?:\w+Max|idleTimeoutMs)$|^send\.(?:\w+Ms|perDestinationMax|providers)$/,
+  routes: '/mail-flow/routes',
+  listeners: '/mail-flow/listeners',
+  scanners: '/mail-flow/scanners',
+  receiving: '/mail-flow/limits',
+  delivery: '/mail-flow/limits',
+  providers: '/mail-flow/limits',
+  tlsMethod: '/mail-flow/tls',
 } as const;
 
-export const formPageOf = (name: string) =>
-  (Object.keys(FORM_PAGES) as (keyof typeof FORM_PAGES)[]).find((path) => FORM_PAGES[path].test(name));
+type FormName = keyof typeof FORM_PAGES;
+
+export const findForm = (name: string): FormName | undefined =>
+  FILE_SETTINGS.find((setting) => setting.name === name)?.form;
+
+export function formPageOf(name: string) {
+  const form = findForm(name);
+  return form && FORM_PAGES[form];
+}
+
+const textKey = (kind: string, name: string): string => `settings.${kind}.${name.replaceAll('.', '_')}`;
+
+/** The fields of the settings that are declared for this form. Their paths are the settings' names. */
+export const settingFields = (form: FormName): Field[] =>
+  FILE_SETTINGS.flatMap((setting) =>
+    setting.form === form && 'field' in setting
+      ? { ...setting.field, path: setting.name, labelKey: textKey('label', setting.name) }
+      : [],
+  );
 
 const textOf = (t: TFunction, kind: string, name: string): string =>
-  t(`settings.${kind}.${name.replaceAll('.', '_')}`, { defaultValue: '' });
+  t(textKey(kind, name), { defaultValue: '' });
 
 export const settingLabel = (t: TFunction, name: string): string => textOf(t, 'label', name) || name;
 

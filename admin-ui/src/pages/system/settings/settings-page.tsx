@@ -2,6 +2,7 @@
  * This gateway's settings, from `sealgate.yaml` or shared by its cluster, with a dialog for those that the operator may
  * change. A setting's `keeper` is the role that may change it.
  */
+
 import { useQuery } from '@tanstack/react-query';
 import { getRouteApi } from '@tanstack/react-router';
 import { useTranslation } from 'react-i18next';
@@ -17,7 +18,8 @@ import { Notice } from '#ui/components/notice.tsx';
 import { BodyText, Caption, LongText, StatusBadge } from '#ui/components/text.tsx';
 import { ClusterSettingsCard } from './cluster-settings.tsx';
 import { EntryDialog } from './entry-dialog.tsx';
-import { formPageOf, settingDescription, settingKeywords, settingLabel } from './setting-texts.ts';
+import { SettingSwitches } from './setting-switches.tsx';
+import { findForm, formPageOf, settingDescription, settingKeywords, settingLabel } from './setting-texts.ts';
 import { formatSetting } from './setting-value.ts';
 import { type SettingsEntry, type SettingsState, useScopeName, WithSettings } from './settings-change.tsx';
 
@@ -31,6 +33,7 @@ export function SettingsPage() {
     <>
       <PageHeader title={t('settings.title')} lead={t('settings.lead')} />
       <WithSettings>{(state) => <Entries state={state} />}</WithSettings>
+      <SettingSwitches page="settings" />
     </>
   );
 }
@@ -103,7 +106,7 @@ function Entries({ state }: { state: SettingsState }) {
   const rowActions = (entry: SettingsEntry) => {
     const { name } = entry;
     const label = settingLabel(t, name);
-    const isReceiveLimit = formPageOf(name) === '/mail-flow/limits' && name.startsWith('receive.');
+    const isReceiveLimit = findForm(name) === 'receiving';
     const formPage = (isReceiveLimit ? can('door.setLimits') : canEdit(entry)) && formPageOf(name);
     const action = !canEdit(entry) ? 'view' : formPage ? 'yaml' : 'change';
     return (

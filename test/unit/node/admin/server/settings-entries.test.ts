@@ -4,7 +4,12 @@ import { describe, it } from 'node:test';
 import { entriesOf } from '#node/admin/features/system/settings/settings-entries.ts';
 import { settingsFromAnswers } from '#node/admin/features/system/setup/answer-settings.ts';
 import { createFinding, type Finding } from '#node/admin/features/system/setup/findings.ts';
-import { ENTRY_NAMES, managingRole } from '#node/platform/config/declared-settings.ts';
+import {
+  ENTRY_NAMES,
+  isHarmless,
+  isShareable,
+  managingRole,
+} from '#node/platform/config/declared-settings.ts';
 import { adminTexts } from '../../../../support/admin-texts.ts';
 
 const texts = adminTexts('en');
@@ -13,6 +18,24 @@ describe('the entries that operators may change', () => {
   it('each have a description in the admin UI', () => {
     for (const name of ENTRY_NAMES.filter(managingRole))
       assert.ok(texts.settings.does[name.replaceAll('.', '_')], name);
+  });
+
+  it('exclude every file and program, and demo mode', () => {
+    const paths = ENTRY_NAMES.filter((name) => /(?:File|Folder|tlsCertificate|tlsKey|binary)$/.test(name));
+    assert.ok(paths.length > 10);
+    for (const name of [
+      ...paths,
+      'data',
+      'render',
+      'hsm',
+      'extensions',
+      'send.credentials',
+      'cluster.external',
+      'tryOut',
+    ]) {
+      assert.ok(ENTRY_NAMES.includes(name), name);
+      assert.deepEqual([managingRole(name), isShareable(name), isHarmless(name)], [null, false, false], name);
+    }
   });
 
   it('have a label, like all other entries', () => {
