@@ -5,6 +5,8 @@
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import { LOG_SETTINGS } from '#domain/admin/settings/log-settings.ts';
+import { SETTING_SECTIONS } from '#node/admin/apply/setting-sections.ts';
 import { loadAllCommands } from '#node/admin/cli/topics.ts';
 import { ADMIN_PROCEDURES } from '#node/admin/server/admin-router.ts';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
@@ -87,6 +89,10 @@ function asksGateway(code: string, seen = new Set<string>()): boolean {
 describe('procedures, the admin UI and commands', () => {
   it('each procedure is called by a command', () => {
     const called = found(commandText.replace(/\s+\./g, '.'), /(?:\bapi\.|(?<!put<)')(\w+\.\w+)/g);
+    // `sealgate apply` calls the procedures that its sections' settings declare.
+    for (const { name, admin } of LOG_SETTINGS)
+      if (SETTING_SECTIONS.some((section) => section.name === name))
+        for (const declared of [admin.read, admin.change]) if (declared) called.add(declared.name);
     assertOnly(
       procedures.filter((name) => !called.has(name)),
       WITHOUT_COMMAND,

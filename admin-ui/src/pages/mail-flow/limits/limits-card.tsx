@@ -58,7 +58,7 @@ export function LimitsCard({ title, fields, record, note, canEdit, sourceOf, onS
         columns={[
           {
             label: t('settings.entry'),
-            value: (field) => t(field.labelKey ?? `limits.field.${idOf(field)}`),
+            value: (field: Field) => t(field.labelKey ?? `limits.field.${idOf(field)}`),
             width: '45%',
           },
           { label: t('settings.value'), value: formatValue, width: '30%' },
