@@ -83,6 +83,30 @@ export function* newLines(
   }
 }
 
+/** Reads several journals in step: yields the next piece of each journal that has one, until none has. */
+export function* newLinesInStep<Name extends string>(
+  folder: string,
+  journals: readonly Name[],
+  from: Readonly<Partial<Record<Name, TailCheckpoint>>>,
+): Generator<(TailPiece & { readonly journal: Name })[]> {
+  const tails = journals.map((journal) => ({
+    journal,
+    pieces: newLines(folder, journal, from[journal] ?? null),
+  }));
+  try {
+    for (;;) {
+      const step = tails.flatMap(({ journal, pieces }) => {
+        const { done, value } = pieces.next();
+        return done ? [] : [{ ...value, journal }];
+      });
+      if (step.length === 0) return;
+      yield step;
+    }
+  } finally {
+    for (const { pieces } of tails) pieces.return(undefined); // Closes its files.
+  }
+}
+
 function* linesOf({ fd, inode }: OpenFile, start: number): Generator<TailPiece> {
   const buffer = Buffer.allocUnsafe(READ_BYTES);
   let rest: Buffer = Buffer.alloc(0);

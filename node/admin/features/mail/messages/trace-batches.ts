@@ -5,7 +5,7 @@
  * therefore held back for a few pieces. The records of one journal keep their order.
  */
 import type { JournalName } from '#node/storage/trace/journal.ts';
-import { newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
+import { newLinesInStep, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 import { readTraceLine, type TraceRecord } from './trace-records.ts';
 
 const PIECES_HELD_MAX = 8; // About 2,000 messages.
@@ -23,35 +23,25 @@ export function* traceBatches(
   journals: readonly JournalName[],
   from: Checkpoints,
 ): Generator<TraceBatch> {
-  const tails = journals.map((journal) => ({
-    journal,
-    pieces: newLines(folder, journal, from[journal] ?? null),
-  }));
   let held: TraceRecord[] = [];
   let checkpoints: Checkpoints = {};
-  try {
-    for (let step = 1, isAtEnd = false; !isAtEnd; step++) {
-      isAtEnd = true;
-      for (const { journal, pieces } of tails) {
-        const { done, value } = pieces.next();
-        if (done) continue;
-        isAtEnd = false;
-        held.push(...value.lines.flatMap((line) => readTraceLine(journal, line) ?? []));
-        checkpoints[journal] = value.checkpoint;
-      }
-      const sent = new Set(held.flatMap(({ of, spoolId }) => (of === 'send' ? spoolId : [])));
-      const isDue = isAtEnd || step % PIECES_HELD_MAX === 0;
-      const { records = [], rest = [] } = Object.groupBy(held, ({ spoolId }) =>
-        isDue || sent.has(spoolId) ? 'records' : 'rest',
-      );
-      held = rest;
-      if (held.length > 0) yield { records, checkpoints: {} };
-      else if (Object.keys(checkpoints).length > 0) {
-        yield { records, checkpoints };
-        checkpoints = {};
-      }
+  let step = 0;
+  for (const pieces of newLinesInStep(folder, journals, from)) {
+    for (const { journal, lines, checkpoint } of pieces) {
+      held.push(...lines.flatMap((line) => readTraceLine(journal, line) ?? []));
+      checkpoints[journal] = checkpoint;
     }
-  } finally {
-    for (const { pieces } of tails) pieces.return(undefined); // Closes its files.
+    const sent = new Set(held.flatMap(({ of, spoolId }) => (of === 'send' ? spoolId : [])));
+    const isDue = ++step % PIECES_HELD_MAX === 0;
+    const { records = [], rest = [] } = Object.groupBy(held, ({ spoolId }) =>
+      isDue || sent.has(spoolId) ? 'records' : 'rest',
+    );
+    held = rest;
+    if (held.length > 0) yield { records, checkpoints: {} };
+    else {
+      yield { records, checkpoints };
+      checkpoints = {};
+    }
   }
+  if (held.length > 0) yield { records: held, checkpoints };
 }

@@ -21,7 +21,7 @@ import { poll } from '#node/platform/runtime/poll.ts';
 import { isSharedNoticeId, spooledAtMs } from '#node/storage/spool/spool-id.ts';
 import type { TraceExpiry } from '#node/storage/trace/expiry.ts';
 import { noteDeletion, openHistoryDatabase } from '#node/storage/trace/history-database.ts';
-import { isRotatedAway, newLines, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
+import { isRotatedAway, newLinesInStep, type TailCheckpoint } from '#node/storage/trace/journal-tail.ts';
 import { isNoticeTraceId } from '#node/storage/trace/notice-trace.ts';
 import {
   awaitsDelivery,
@@ -112,35 +112,22 @@ export async function openReportTally(layout: Layout, log: Log, options: TallyOp
     if (progress.prunedUntilMs > Date.now()) progress.prunedUntilMs = 0; // The clock was ahead.
     const lostAfterMs = progress.newestMs;
     let hasLostLines = isRotatedAway(layout.trace, 'protect', progress.tails.protect);
-    const tails = COUNTED_JOURNALS.map((journal) => ({
-      journal,
-      pieces: newLines(layout.trace, journal, progress.tails[journal] ?? null),
-    }));
-    try {
-      while (!isClosing) {
-        const pieces = tails.flatMap(({ journal, pieces: rest }) => {
-          const { done, value } = rest.next();
-          if (done) return [];
-          progress.tails[journal] = value.checkpoint;
-          return [value.lines.flatMap((line) => readTraceLine(journal, line) ?? [])];
-        });
-        if (pieces.length === 0) return;
-        const records = pieces
-          .flat()
-          .filter(({ spoolId }) => !isSharedNoticeId(spoolId) && !isNoticeTraceId(spoolId));
-        for (const { of, record } of records) {
-          if (of !== 'protect') continue;
-          if (hasLostLines && record.atMs > lostAfterMs)
-            progress.gaps.push({ fromMs: lostAfterMs, untilMs: record.atMs });
-          hasLostLines = false;
-          progress.sinceMs = Math.min(progress.sinceMs, record.atMs);
-          progress.newestMs = Math.max(progress.newestMs, record.atMs);
-        }
-        const recent = records.filter(({ record }) => record.atMs >= progress.prunedUntilMs);
-        await count(store, recent, progress);
+    for (const pieces of newLinesInStep(layout.trace, COUNTED_JOURNALS, progress.tails)) {
+      if (isClosing) return;
+      for (const { journal, checkpoint } of pieces) progress.tails[journal] = checkpoint;
+      const records = pieces
+        .flatMap(({ journal, lines }) => lines.flatMap((line) => readTraceLine(journal, line) ?? []))
+        .filter(({ spoolId }) => !isSharedNoticeId(spoolId) && !isNoticeTraceId(spoolId));
+      for (const { of, record } of records) {
+        if (of !== 'protect') continue;
+        if (hasLostLines && record.atMs > lostAfterMs)
+          progress.gaps.push({ fromMs: lostAfterMs, untilMs: record.atMs });
+        hasLostLines = false;
+        progress.sinceMs = Math.min(progress.sinceMs, record.atMs);
+        progress.newestMs = Math.max(progress.newestMs, record.atMs);
       }
-    } finally {
-      for (const { pieces } of tails) pieces.return(undefined); // Closes its files.
+      const recent = records.filter(({ record }) => record.atMs >= progress.prunedUntilMs);
+      await count(store, recent, progress);
     }
   }
 
