@@ -1,7 +1,8 @@
 /**
- * Splits each language's catalogue in two, so that the first screen does not wait for the texts of every page.
+ * Splits each language's catalogue in three, so that the first screen does not wait for the texts of every page.
  *
  * - `start` has the texts that are named in the code which `main.tsx` imports statically: sign-in, frame and overview.
+ * - `errors` has the files `*errors.json`: the gateway's refusals, which src/api/client.ts loads with the first one.
  * - `rest` has all others. Every `import()` of a component is rewritten to wait for it, so a page declares nothing.
  *
  * A key that the scan cannot see costs time, not correctness: src/locale/languages.ts then loads the rest.
@@ -67,15 +68,18 @@ export function textsOnDemand(): Plugin {
     load: {
       filter: { id: /virtual:texts/ },
       handler(id) {
-        const [, language, part] = /\/(\w+)-(start|rest)$/.exec(id) ?? [];
+        const [, language, part] = /\/(\w+)-(start|rest|errors)$/.exec(id) ?? [];
         if (language === undefined)
           return `export const START_PREFIXES = ${JSON.stringify(named.prefixes)};
             export const CATALOGUES = { ${['en', 'de', 'nl'].map(loaders)} };`;
         const folder = join(LOCALES, language, 'admin');
-        const files = readdirSync(folder).map((name) => join(folder, name));
+        const files = readdirSync(folder)
+          .filter((name) => name.endsWith('errors.json') === (part === 'errors'))
+          .map((name) => join(folder, name));
         for (const file of files) this.addWatchFile(file);
         const texts = Object.assign({}, ...files.map((file) => JSON.parse(readFileSync(file, 'utf8'))));
-        return `export default ${JSON.stringify(splitTexts(texts, named)[part as 'start' | 'rest'])};`;
+        const selected = part === 'start' || part === 'rest' ? splitTexts(texts, named)[part] : texts;
+        return `export default ${JSON.stringify(selected)};`;
       },
     },
     transform: {
@@ -91,4 +95,4 @@ export function textsOnDemand(): Plugin {
 }
 
 const loaders = (language: string): string =>
-  `${language}: { ${['start', 'rest'].map((part) => `${part}: () => import('${MODULE}/${language}-${part}')`)} }`;
+  `${language}: { ${['start', 'rest', 'errors'].map((part) => `${part}: () => import('${MODULE}/${language}-${part}')`)} }`;

@@ -5,6 +5,7 @@
  */
 
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { type Reason, reason } from './reasons.ts';
 import { routeName } from './route-name.ts';
 import { EMAIL_EXPECTED } from './schema-problems.ts';
@@ -12,12 +13,12 @@ import { SIGN_IN_METHODS } from './sign-in-methods.ts';
 
 export const FIELD_NAME = /^[!-9;-~]{1,76}$/;
 
-const headerName = z.string().regex(FIELD_NAME, 'expected a header field name');
+const headerName = z.string().regex(FIELD_NAME, FIELD_MESSAGES.headerFieldName);
 /** A line break would inject another header field. */
 const headerValue = z
   .string()
   .max(2000)
-  .regex(/^[^\r\n\0]*$/, 'line breaks are not allowed');
+  .regex(/^[^\r\n\0]*$/, FIELD_MESSAGES.noLineBreaks);
 const signMethod = z.enum(['smime', 'openpgp']);
 const method = z.enum(['smime', 'openpgp', 'tls', 'pdf', 'webmail']);
 const signIn = z.array(z.enum(SIGN_IN_METHODS)).min(1).max(SIGN_IN_METHODS.length);

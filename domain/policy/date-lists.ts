@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { isDate } from './local-time.ts';
 import { type Reason, reason } from './reasons.ts';
 import { problemAt, type RuleSetProblem } from './schema-problems.ts';
@@ -11,7 +12,7 @@ import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 const ENTRIES_MAX = 2000; // Enough for a century of holidays.
 
 export const namedDaysSchema = z.record(
-  z.string().regex(/^[a-z][a-z0-9_-]{0,59}$/, 'use only lower-case letters, digits, - and _'),
+  z.string().regex(/^[a-z][a-z0-9_-]{0,59}$/, FIELD_MESSAGES.listName),
   z.array(z.string().min(1).max(100)).min(1).max(ENTRIES_MAX),
 );
 

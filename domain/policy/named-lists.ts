@@ -12,6 +12,7 @@ import {
 } from '#domain/formats/patterns/address-pattern.ts';
 import { compileParts, compilePatterns, type Matcher } from '#domain/formats/patterns/pattern.ts';
 import { isRegExp, regExpProblem, regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { type Reason, reason } from './reasons.ts';
 import type { RuleSetProblem } from './schema-problems.ts';
 
@@ -19,7 +20,7 @@ const ENTRIES_MAX = 50_000; // About as many short addresses as fit into a rule 
 const NAME = /^[a-z][a-z0-9_-]{0,59}$/;
 
 export const listsSchema = z.record(
-  z.string().regex(NAME, 'use only lower-case letters, digits, - and _'),
+  z.string().regex(NAME, FIELD_MESSAGES.listName),
   z.array(z.string().min(1).max(1000)).min(1).max(ENTRIES_MAX),
 );
 

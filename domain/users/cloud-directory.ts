@@ -1,5 +1,7 @@
 /** How the gateway connects to a directory that has an HTTP API instead of LDAP: Entra ID or Google Workspace. */
+
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
 export const CLOUD_PROVIDERS = ['entra', 'google'] as const;
 
@@ -7,8 +9,8 @@ const endpoint = z
   .string()
   .trim()
   .max(300)
-  .regex(/^(?:https:\/\/[^\s/?#@\\]+\/?)?$/, 'https:// followed by the host name')
-  .refine((url) => url === '' || URL.canParse(url), 'https:// followed by the host name')
+  .regex(/^(?:https:\/\/[^\s/?#@\\]+\/?)?$/, FIELD_MESSAGES.httpsHost)
+  .refine((url) => url === '' || URL.canParse(url), FIELD_MESSAGES.httpsHost)
   .default('');
 
 const common = {
@@ -32,11 +34,11 @@ export const cloudDirectorySchema = z.discriminatedUnion('provider', [
       .string()
       .trim()
       .max(253)
-      .regex(/^[a-zA-Z0-9][a-zA-Z0-9.-]*$/, 'a tenant ID or a domain, such as example.onmicrosoft.com'),
+      .regex(/^[a-zA-Z0-9][a-zA-Z0-9.-]*$/, FIELD_MESSAGES.tenant),
     clientId: z
       .string()
       .trim()
-      .regex(/^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$/, 'the application (client) ID, a GUID'),
+      .regex(/^[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}$/, FIELD_MESSAGES.clientId),
     /** Ask Exchange Online which disabled accounts are shared, room or equipment mailboxes, so that they keep their seats. */
     readsMailboxes: z.boolean().default(true),
     ...common,
@@ -48,7 +50,7 @@ export const cloudDirectorySchema = z.discriminatedUnion('provider', [
       .string()
       .trim()
       .max(320)
-      .regex(/^[^\s@]+@[^\s@]+$/, 'the email address of an administrator'),
+      .regex(/^[^\s@]+@[^\s@]+$/, FIELD_MESSAGES.administratorAddress),
     ...common,
   }),
 ]);

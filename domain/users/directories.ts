@@ -5,6 +5,7 @@
  * Stream `directories`. It records the settings and changes of condition (unreachable, halted, healthy), but not
  * individual reads.
  */
+
 import { z } from 'zod';
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import {
@@ -15,6 +16,7 @@ import {
   refuse,
   type Timed,
 } from '#domain/kernel/decider.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { cloudDirectorySchema, cloudSource } from './cloud-directory.ts';
 
 // Live lookups: which addresses are looked up, how long results are cached, and what happens to a message while the
@@ -30,10 +32,7 @@ export const directoryLookupSchema = z.strictObject({
         .string()
         .trim()
         .max(320)
-        .regex(
-          /^(?:[^\s@,]+@)?[^\s@,.]+(?:\.[^\s@,.]+)+$/,
-          'an address or a domain: jo@example.org, example.org',
-        ),
+        .regex(/^(?:[^\s@,]+@)?[^\s@,.]+(?:\.[^\s@,.]+)+$/, FIELD_MESSAGES.addressOrDomain),
     )
     .max(PARTNERS_MAX)
     .default([]),
@@ -71,11 +70,11 @@ const text = (charactersMax: number) =>
     .string()
     .trim()
     .max(charactersMax)
-    .regex(/^[^\p{Cc}\u2028\u2029]*$/u, 'one line');
+    .regex(/^[^\p{Cc}\u2028\u2029]*$/u, FIELD_MESSAGES.singleLine);
 const listName = (defaultName: string) =>
   text(60)
     .min(1)
-    .regex(/^[^/]*$/, 'a name without a slash')
+    .regex(/^[^/]*$/, FIELD_MESSAGES.nameWithoutSlash)
     .default(defaultName);
 
 /** The servers (`host` or `host:port`) to which referrals are followed, with the same credentials. */
@@ -85,10 +84,7 @@ export const followedServersSchema = z
       .string()
       .trim()
       .max(300)
-      .regex(
-        /^(?:\[[0-9a-f:.]+\]|[^\s/?#@:,;[\]]+)(?::\d{1,5})?$/i,
-        'a host name only, such as dc1.berlin.example.org',
-      ),
+      .regex(/^(?:\[[0-9a-f:.]+\]|[^\s/?#@:,;[\]]+)(?::\d{1,5})?$/i, FIELD_MESSAGES.hostNameOnly),
   )
   .max(FOLLOWED_MAX)
   .default([]);
@@ -103,7 +99,7 @@ const directoryFields = z.strictObject({
       z
         .string()
         .max(500)
-        .regex(/^ldaps?:\/\/[^\s/?#@]+$/, 'ldaps:// followed by the host name'),
+        .regex(/^ldaps?:\/\/[^\s/?#@]+$/, FIELD_MESSAGES.ldapsHost),
     )
     .max(SERVERS_MAX)
     .default([]),
@@ -161,12 +157,12 @@ export const directorySchema = directoryFields.superRefine((settings, context) =
   const problem = (field: string, message: string): void =>
     context.addIssue({ code: 'custom', path: [field], message });
   if (settings.cloud === undefined) {
-    if (settings.servers.length === 0) problem('servers', 'name at least one server');
+    if (settings.servers.length === 0) problem('servers', FIELD_MESSAGES.serverMissing);
     return;
   }
   for (const field of Object.keys(WITHOUT_LDAP) as (keyof typeof WITHOUT_LDAP)[])
     if (JSON.stringify(settings[field]) !== JSON.stringify(WITHOUT_LDAP[field]))
-      problem(field, 'is available only for LDAP directories');
+      problem(field, FIELD_MESSAGES.ldapOnly);
 });
 
 export type DirectorySettings = z.infer<typeof directorySchema>;

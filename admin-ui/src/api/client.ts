@@ -9,6 +9,7 @@ import {
   type TRPCLink,
 } from '@trpc/client';
 import { observable } from '@trpc/server/observable';
+import { loadErrorTexts } from '#ui/locale/languages.ts';
 import type { AdminRouter } from '../../../node/admin/server/admin-router.ts';
 import { VIEWED_AT } from './past.ts';
 
@@ -58,6 +59,21 @@ const rateLimitLink = retryLink<AdminRouter>({
   retryDelayMs: () => RATE_LIMIT_WAIT_MS,
 });
 
+/** Holds back an error until the texts for its codes have loaded. If they cannot be loaded, it is shown in English. */
+const errorTextsLink: TRPCLink<AdminRouter> =
+  () =>
+  ({ op, next }) =>
+    observable((observer) =>
+      next(op).subscribe({
+        next: (response) => observer.next(response),
+        complete: () => observer.complete(),
+        async error(error) {
+          if (error.data?.messageCode || error.data?.invalid) await loadErrorTexts().catch(() => undefined);
+          observer.error(error);
+        },
+      }),
+    );
+
 let lastInputMs = Date.now();
 function recordInput(): void {
   lastInputMs = Date.now();
@@ -87,6 +103,7 @@ const batchLink = (): TRPCLink<AdminRouter> =>
 
 export const api = createTRPCClient<AdminRouter>({
   links: [
+    errorTextsLink,
     confirmationLink('ends-downgrade'),
     confirmationLink('needs-confirmation'),
     rateLimitLink,

@@ -12,13 +12,11 @@ export function errorText(error: unknown, t: TFunction): string {
   if (!isApiError(error)) return t('error.unknown');
   const { data } = error;
   if (!data) return t('error.network');
-  if (data.refusal)
-    return t(`refusal.${data.refusal}`, { detail: reasonText(data.messageCode, error.message, t) });
+  const detail = reasonText(data.messageCode, error.message, t);
+  if (data.refusal) return t(`refusal.${data.refusal}`, { detail });
   if (data.invalid) {
-    const [limit] = data.invalid.flatMap(
-      ({ message }) => /^the file is larger than (.+)$/.exec(message)?.[1] ?? [],
-    );
-    if (limit) return t('error.fileTooLarge', { detail: limit });
+    const tooLarge = data.invalid.find(({ messageCode }) => messageCode === 'fileTooLarge');
+    if (tooLarge) return t('error.fileTooLarge', { detail: tooLarge.limit });
     const fields = data.invalid.map(
       (issue) => `${t(`field.${issue.field}`, issue.field)}: ${invalidText(issue, t)}`,
     );
@@ -32,6 +30,6 @@ export function errorText(error: unknown, t: TFunction): string {
     case 'INTERNAL_SERVER_ERROR':
       return t('error.internal');
     default:
-      return error.message;
+      return detail;
   }
 }

@@ -5,8 +5,12 @@ import type { ApiError } from './client.ts';
 type Invalid = NonNullable<NonNullable<ApiError['data']>['invalid']>[number];
 
 /** Why the gateway rejected a field's value. */
-export function invalidText({ message, messageCode, constraint }: Invalid, t: TFunction): string {
-  if (messageCode) return t(`error.value.${messageCode}`, { defaultValue: message });
+export function invalidText({ message, messageCode, limit, constraint }: Invalid, t: TFunction): string {
+  if (messageCode) {
+    // The most common messages have a full sentence under `error.value`.
+    const keys = [`error.value.${messageCode}`, `invalid.${messageCode}`, `invalidLimit.${messageCode}`];
+    return t(keys, { limit, defaultValue: message });
+  }
   switch (constraint?.kind) {
     case 'name':
       return t(`error.name.${constraint.allows}`);

@@ -11,11 +11,11 @@ import {
 } from '@tanstack/react-router';
 import { useEffect } from 'react';
 import { useTranslation } from 'react-i18next';
-import { MissingFileError, reloadWhenReachable } from '#ui/api/missing-file.ts';
 import { VIEWED_AT } from '#ui/api/past.ts';
 import { PageHeader } from '#ui/components/layout.tsx';
 import { ButtonLink } from '#ui/components/links.tsx';
 import { Notice } from '#ui/components/notice.tsx';
+import { MissingFileError, reloadWhenReachable } from '#ui/loading/missing-file.ts';
 import { OverviewPage } from '#ui/pages/overview/overview-page.tsx';
 import { AuthGate } from './auth-gate.tsx';
 import { FirstPage } from './menu.tsx';

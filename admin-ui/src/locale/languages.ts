@@ -1,11 +1,11 @@
 /**
  * The UI's languages. Each catalogue is complete (test/system/e2e/translations.test.ts), so only the selected one is
- * loaded, in the two parts that admin-ui/plugins/texts.ts makes of it.
+ * loaded, in the parts that admin-ui/plugins/texts.ts makes of it.
  */
-import { CATALOGUES, START_PREFIXES } from 'virtual:texts';
+import { CATALOGUES, type Part, START_PREFIXES } from 'virtual:texts';
 import i18next from 'i18next';
 import { initReactI18next } from 'react-i18next';
-import { orMissingFile, reloadWhenReachable } from '#ui/api/missing-file.ts';
+import { orMissingFile, reloadWhenReachable } from '#ui/loading/missing-file.ts';
 
 export const LANGUAGES = { en: 'English', de: 'Deutsch', nl: 'Nederlands' } as const;
 export type Language = keyof typeof LANGUAGES;
@@ -27,9 +27,9 @@ function preferredLanguage(): Language {
 
 const loaded = new Set<string>();
 let selected: Language = 'en';
-let needsRest = false;
+const neededParts = new Set<Part>(['start']);
 
-async function load(language: Language, part: 'start' | 'rest'): Promise<void> {
+async function load(language: Language, part: Part): Promise<void> {
   if (loaded.has(language + part)) return;
   const texts = await orMissingFile(CATALOGUES[language][part]());
   if (loaded.has(language + part)) return;
@@ -37,11 +37,13 @@ async function load(language: Language, part: 'start' | 'rest'): Promise<void> {
   i18next.addResourceBundle(language, 'translation', texts.default, true);
 }
 
-async function loadRest(): Promise<void> {
-  needsRest = true;
+async function loadPart(part: Part): Promise<void> {
+  neededParts.add(part);
   // These differ while a newly selected language is loading.
-  await Promise.all([load(i18next.language as Language, 'rest'), load(selected, 'rest')]);
+  await Promise.all([load(i18next.language as Language, part), load(selected, part)]);
 }
+
+export const loadErrorTexts = (): Promise<void> => loadPart('errors');
 
 /**
  * The build wraps this around every `import()` of a component.
@@ -49,7 +51,7 @@ async function loadRest(): Promise<void> {
  * @public
  */
 export async function withTexts<Module>(loading: Promise<Module>): Promise<Module> {
-  const [module] = await Promise.all([orMissingFile(loading), loadRest()]);
+  const [module] = await Promise.all([orMissingFile(loading), loadPart('rest')]);
   return module;
 }
 
@@ -57,13 +59,13 @@ export async function withTexts<Module>(loading: Promise<Module>): Promise<Modul
 function onMissingText(key: string, fallback?: string): string {
   if (loaded.has(`${i18next.language}rest`) || START_PREFIXES.some((prefix) => key.startsWith(prefix)))
     return fallback ?? key;
-  loadRest().catch(() => undefined); // The next page reports it.
+  loadPart('rest').catch(() => undefined); // The next page reports it.
   return fallback ?? '';
 }
 
 async function activate(language: Language): Promise<void> {
   selected = language;
-  await Promise.all([load(language, 'start'), needsRest && load(language, 'rest')]);
+  await Promise.all([...neededParts].map((part) => load(language, part)));
   if (selected !== language) return;
   await i18next.changeLanguage(language);
   document.documentElement.lang = language;

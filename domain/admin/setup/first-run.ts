@@ -7,6 +7,7 @@
 import { z } from 'zod';
 import { accept, type Decider, type Timed } from '#domain/kernel/decider.ts';
 import { LANGUAGES } from '#domain/kernel/language.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { isTimeZone } from '#domain/policy/local-time.ts';
 import { ruleChoicesSchema } from '#domain/policy/rule-set-choices.ts';
 import { RULE_SET_TEMPLATES } from '#domain/policy/rule-set-templates.ts';
@@ -20,8 +21,8 @@ const word = z
   .trim()
   .min(1)
   .max(320)
-  .regex(/^[^\s\p{Cc}]*$/u, 'a single word without spaces');
-const host = word.regex(/^[a-z0-9.:-]+$/i, 'a host name or an IP address');
+  .regex(/^[^\s\p{Cc}]*$/u, FIELD_MESSAGES.singleWord);
+const host = word.regex(/^[a-z0-9.:-]+$/i, FIELD_MESSAGES.hostOrIpAddress);
 const port = z.number().int().min(1).max(65_535);
 const server = {
   host,
@@ -33,13 +34,11 @@ const ranges = z.array(word).min(1).max(LIST_MAX);
 const organisationName = z
   .string()
   .trim()
-  .regex(/^\P{Cc}{1,56}$/u, 'a name of at most 56 characters');
-const country = z.string().regex(/^[A-Z]{2}$/, 'two capital letters, such as NL');
+  .regex(/^\P{Cc}{1,56}$/u, FIELD_MESSAGES.shortName);
+const country = z.string().regex(/^[A-Z]{2}$/, FIELD_MESSAGES.capitalCountryCode);
 const webmailSite = {
   /** Defaults to the host name. */
-  url: word
-    .regex(/^https:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/?$/i, 'a URL such as https://secure.example.org/')
-    .optional(),
+  url: word.regex(/^https:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/?$/i, FIELD_MESSAGES.publicUrl).optional(),
   /** The port that webmail listens on. */
   port: port.optional(),
 };
@@ -50,7 +49,7 @@ export const answersSchema = z.strictObject({
     .strictObject({ name: organisationName, language: z.enum(LANGUAGES), country: country.optional() })
     .nullish(),
   hostname: host.nullish(),
-  timeZone: z.string().refine(isTimeZone, 'a time zone such as Europe/Berlin').nullish(),
+  timeZone: z.string().refine(isTimeZone, FIELD_MESSAGES.timeZone).nullish(),
   domains: z.array(word).min(1).max(LIST_MAX).nullish(),
   mailServer: z
     .discriminatedUnion('kind', [
@@ -76,7 +75,7 @@ export const answersSchema = z.strictObject({
       insidePort: port,
       outsidePort: port,
     })
-    .refine((item) => item.insidePort !== item.outsidePort, 'two different ports')
+    .refine((item) => item.insidePort !== item.outsidePort, FIELD_MESSAGES.differentPorts)
     .nullish(),
   nextHop: z
     .discriminatedUnion('kind', [
@@ -90,10 +89,7 @@ export const answersSchema = z.strictObject({
         kind: z.literal('own'),
         organization: organisationName,
         country,
-        crlUrl: word.regex(
-          /^http:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/[\w./-]+\.crl$/i,
-          'a URL that starts with http:// and ends with .crl',
-        ),
+        crlUrl: word.regex(/^http:\/\/[a-z0-9.-]+(?::[1-9]\d{0,4})?\/[\w./-]+\.crl$/i, FIELD_MESSAGES.crlUrl),
       }),
       z.strictObject({ kind: z.literal('import') }),
     ])
@@ -107,7 +103,7 @@ export const answersSchema = z.strictObject({
         agreesToTerms: z.literal(true, 'the CA requires you to accept its terms of service'),
         /** Defaults to Let's Encrypt. */
         directory: z
-          .url({ protocol: /^https$/, error: 'a URL that begins with https://' })
+          .url({ protocol: /^https$/, error: FIELD_MESSAGES.beginsWithHttps })
           .max(500)
           .optional(),
         ...webmailSite,

@@ -38,7 +38,7 @@ const PLACEHOLDER = /\{\{(\w+)\}\}/g;
  * without a value stays as it is, and an unknown code (from another version) is returned as the text.
  */
 export function createFormatter<C extends Catalogue>(catalogue: C, language: Language = 'en'): Format<C> {
-  const templates = new Map(entriesOf(catalogue, ''));
+  const templates = new Map(catalogueEntries(catalogue));
 
   function format(code: string, params?: Params): string {
     const count = params?.count;
@@ -66,9 +66,9 @@ export function createTranslator<C extends Catalogue>(
   return (language) => (formatters[language] ??= createFormatter<C>(catalogues[language], language));
 }
 
-function entriesOf(catalogue: Catalogue, prefix: string): [code: string, template: string][] {
+export function catalogueEntries(catalogue: Catalogue, prefix = ''): [code: string, template: string][] {
   return Object.entries(catalogue).flatMap(([key, value]) =>
-    typeof value === 'string' ? [[prefix + key, value]] : entriesOf(value, `${prefix}${key}.`),
+    typeof value === 'string' ? [[prefix + key, value]] : catalogueEntries(value, `${prefix}${key}.`),
   );
 }
 

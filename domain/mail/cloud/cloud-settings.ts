@@ -1,5 +1,7 @@
 /** The settings of a cloud mail server. */
+
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
 export const CLOUD_KINDS = ['exchange-online', 'google-workspace'] as const;
 
@@ -7,10 +9,10 @@ const domain = z
   .string()
   .regex(
     /^(?=.{1,253}$)[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?(\.[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?)+$/,
-    'a domain',
+    FIELD_MESSAGES.anyDomain,
   );
-const host = z.string().regex(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/i, 'a host name');
-const range = z.string().regex(/^[0-9a-f.:]{2,45}(\/\d{1,3})?$/i, 'an IP address or a range as 192.0.2.0/24');
+const host = z.string().regex(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/i, FIELD_MESSAGES.hostName);
+const range = z.string().regex(/^[0-9a-f.:]{2,45}(\/\d{1,3})?$/i, FIELD_MESSAGES.ipRange);
 
 const DOMAINS_MAX = 900; // The limit for one Exchange Online tenant.
 const RANGES_MAX = 500;
@@ -23,7 +25,7 @@ export const cloudSettingsSchema = z
     /** Exchange Online: the customer's GUID, lower case. */
     tenantId: z
       .string()
-      .regex(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, 'a GUID')
+      .regex(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/, FIELD_MESSAGES.guid)
       .nullable()
       .default(null),
     /** How outgoing mail is delivered after processing: directly by the gateway, or through the tenant. */
@@ -61,7 +63,7 @@ export const cloudSettingsSchema = z
   })
   .refine(({ kind, tenantId }) => (kind === 'exchange-online') === (tenantId !== null), {
     path: ['tenantId'],
-    error: 'Exchange Online has a tenant id, Google Workspace has none',
+    error: FIELD_MESSAGES.tenantIdForExchange,
   });
 
 export type CloudSettings = z.infer<typeof cloudSettingsSchema>;

@@ -3,9 +3,11 @@
  *
  * This schema is the input format, the storage format of `ConnectionRulesSet`, and the form published to `receive`.
  */
+
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
 import { regExpProblems } from '#domain/formats/patterns/regexp-pattern.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
 import { dnsChecksSchema } from './receive-limits.ts';
 
@@ -44,7 +46,7 @@ const listOf = <T extends z.ZodType>(entry: T) =>
   );
 const isRange = (written: string): boolean =>
   [z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()].some((form) => form.safeParse(written).success);
-const ranges = listOf(text.refine(isRange, 'an IP address or a range such as 192.0.2.0/24 is expected'));
+const ranges = listOf(text.refine(isRange, FIELD_MESSAGES.ipRangeExpected));
 const toUpperCase = (value: unknown): unknown => (typeof value === 'string' ? value.toUpperCase() : value);
 
 const addresses = z.strictObject({

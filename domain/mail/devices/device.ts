@@ -16,6 +16,7 @@ import {
   refuse,
   type Timed,
 } from '#domain/kernel/decider.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
 const SENDERS_MAX = 200;
 const PEERS_MAX = 100;
@@ -211,10 +212,10 @@ const pattern = z
   // A single-label domain is almost certainly incomplete.
   .refine(
     (text) => /[@.*/]/.test(text) && addressPatternProblems(text).length === 0,
-    'an address, a domain, or * for any',
+    FIELD_MESSAGES.addressDomainOrAny,
   );
 
-const range = z.string().regex(/^[0-9a-f.:]{2,45}(\/\d{1,3})?$/i, 'an IP address or a range as 192.0.2.0/24');
+const range = z.string().regex(/^[0-9a-f.:]{2,45}(\/\d{1,3})?$/i, FIELD_MESSAGES.ipRange);
 
 /** A device's settings: which senders it may use, from where, how much it may send and until when. */
 export const deviceSettingsSchema = z.strictObject({
@@ -232,7 +233,7 @@ export const deviceSettingsSchema = z.strictObject({
     .string()
     .trim()
     .max(NOTE_CHARS_MAX)
-    .regex(/^[^\p{Cc}\u2028\u2029]*$/u, 'one line of text')
+    .regex(/^[^\p{Cc}\u2028\u2029]*$/u, FIELD_MESSAGES.line)
     .default(''),
 });
 

@@ -2,9 +2,11 @@
  * How external users may write first, and how much they may send: the mailboxes of the contact page, upload links and
  * the sending limits.
  */
+
 import { z } from 'zod';
 import { addressKey, domainOf } from '#domain/formats/address/address.ts';
 import { defineSetting } from '#domain/kernel/setting.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { commandWord } from '#domain/partners/pdf/pdf-policy.ts';
 import { sendingLimitsSchema, UNSET_SENDING_LIMITS } from './sending-limits.ts';
 
@@ -19,7 +21,7 @@ const mailboxSchema = z.strictObject({
     .trim()
     .min(1)
     .max(80)
-    .regex(/^[^\p{Cc}]*$/u, 'one line'),
+    .regex(/^[^\p{Cc}]*$/u, FIELD_MESSAGES.singleLine),
 });
 
 export const contactSettingsSchema = z.strictObject({

@@ -1,6 +1,8 @@
 /** How external users reach an organisation. Shown at the end of its emails and pages. */
+
 import { z } from 'zod';
 import { prose } from '#domain/kernel/text/custom-texts.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
 /** Uses `refine`, because a `regex` would be published in the API's schema, and not every language can parse `\p{…}`. */
 function optional(pattern: RegExp, what: string, charsMax: number) {
@@ -13,14 +15,14 @@ function optional(pattern: RegExp, what: string, charsMax: number) {
 }
 const webPage = optional(
   /https?:\/\/[^\s\p{C}/@"<>\\]+(?:\/[^\s\p{C}"<>\\]*)?/u,
-  'a URL that begins with https://',
+  FIELD_MESSAGES.beginsWithHttps,
   500,
 );
 
 /** An empty field is not shown. */
 export const contactDetailsSchema = z.strictObject({
-  phone: optional(/[+(]{0,2}\d[\d ()./-]{2,}/u, 'a telephone number such as +44 20 7946 0000', 40),
-  email: optional(/[^\s\p{C}@"<>?&%,;]+@[^\s\p{C}@"<>?&%,;]+/u, 'an email address', 254),
+  phone: optional(/[+(]{0,2}\d[\d ()./-]{2,}/u, FIELD_MESSAGES.telephone, 40),
+  email: optional(/[^\s\p{C}@"<>?&%,;]+@[^\s\p{C}@"<>?&%,;]+/u, FIELD_MESSAGES.address, 254),
   /** The postal address, on one or more lines. */
   address: prose.max(300).default(''),
   /** The page with the legal notice. */

@@ -3,10 +3,12 @@
  *
  * Stream `notice-template/<domain>`, or `notice-template/*` for domains without their own template.
  */
+
 import { z } from 'zod';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import type { Language } from '#domain/kernel/language.ts';
 import { fillPlaceholders, placeholdersIn, prose } from '#domain/kernel/text/custom-texts.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
 export const ALL_DOMAINS = '*';
 
@@ -67,7 +69,7 @@ export const isAddedKind = (kind: string): kind is AddedKind => Object.hasOwn(AD
 /** Such a notice is a letter, with a salutation and a closing. */
 export const isForExternalUser = (kind: NoticeKind): boolean => NOTICE_PLACEHOLDERS[kind] === TO_EXTERNAL;
 
-const line = prose.max(200).regex(/^[^\n]*$/, 'one line');
+const line = prose.max(200).regex(/^[^\n]*$/, FIELD_MESSAGES.singleLine);
 const noticeSchema = z.strictObject({ subject: line.default(''), text: prose.default('') });
 const addedKindsShape = Object.fromEntries(
   Object.keys(ADDED_KINDS).map((kind) => [kind, noticeSchema.optional()]),

@@ -1,6 +1,8 @@
 /** The PDF mail policy: how passwords are generated and passed on, and what is left unencrypted. */
+
 import { z } from 'zod';
 import { defineSetting } from '#domain/kernel/setting.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import {
   generatedLength,
   PASSWORD_BITS_MAX,
@@ -10,14 +12,14 @@ import {
 } from './password-form.ts';
 
 /** The name of a subject command, written in braces. */
-export const commandWord = z.string().regex(/^[a-z][a-z0-9-]{1,30}$/, 'a lower-case word');
+export const commandWord = z.string().regex(/^[a-z][a-z0-9-]{1,30}$/, FIELD_MESSAGES.lowerCaseWord);
 /** Plain HTTP is allowed only for loopback addresses. */
 export const webAddress = z
   .string()
   .max(500)
   .regex(
     /^(?:https:\/\/[^\s/?#@]+|http:\/\/(?:127\.0\.0\.1|\[::1\]|localhost)(?::\d+)?)(?:\/[^\s?#]*)?$/,
-    'an HTTPS URL without a query string',
+    FIELD_MESSAGES.httpsUrlWithoutQuery,
   );
 
 export const pdfPolicySchema = z.strictObject({

@@ -9,6 +9,7 @@ import { z } from 'zod';
 import { accept, type Decider, refuse, type Timed } from '#domain/kernel/decider.ts';
 import { LANGUAGES, type Language } from '#domain/kernel/language.ts';
 import { prose } from '#domain/kernel/text/custom-texts.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { contactDetailsSchema } from '../notices/contact-details.ts';
 import { webAddress } from './pdf-policy.ts';
 
@@ -20,8 +21,8 @@ export const templateStream = (domain: string): string => `pdf-template/${domain
 /** In base64 characters, about 256 KB. The logo is embedded in every PDF. */
 const LOGO_CHARS_MAX = 350_000;
 
-const colour = z.string().regex(/^#[0-9a-f]{6}$/, 'a colour such as #0b4f8a');
-const siteUrl = webAddress.refine((url) => URL.canParse(url), 'a URL');
+const colour = z.string().regex(/^#[0-9a-f]{6}$/, FIELD_MESSAGES.colour);
+const siteUrl = webAddress.refine((url) => URL.canParse(url), FIELD_MESSAGES.url);
 const textsSchema = z.strictObject({
   coverTitle: prose.default(''),
   cover: prose.default(''),
@@ -65,7 +66,7 @@ export const templateSchema = z.strictObject({
   /** The domain's own URL of webmail. If absent or null, the webmail policy's applies. */
   webmailUrl: siteUrl.nullish(),
   /** The domain's own URL of the reply portal. If absent or null, the PDF policy's applies. */
-  portalUrl: siteUrl.regex(/^https:/, 'an HTTPS URL').nullish(),
+  portalUrl: siteUrl.regex(/^https:/, FIELD_MESSAGES.httpsUrl).nullish(),
 });
 
 export type TemplateRecord = z.infer<typeof templateSchema>;

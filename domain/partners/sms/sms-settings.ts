@@ -2,8 +2,9 @@
 
 import { z } from 'zod';
 import { defineSetting } from '#domain/kernel/setting.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
-const countryCode = z.string().regex(/^[1-9]\d{0,2}$/, 'a country code without the plus sign, such as 41');
+const countryCode = z.string().regex(/^[1-9]\d{0,2}$/, FIELD_MESSAGES.callingCode);
 
 /** Templates contain `{number}` (+41791234567) or `{digits}` (41791234567), `{text}` and `{secret}`. */
 const providerSchema = z.discriminatedUnion('kind', [
@@ -12,21 +13,19 @@ const providerSchema = z.discriminatedUnion('kind', [
     url: z
       .string()
       .max(1000)
-      .regex(/^https?:\/\/[^\s/?#@{}]+(?:[/?][^\s#]*)?$/, 'an HTTP or HTTPS URL without a password'),
+      .regex(/^https?:\/\/[^\s/?#@{}]+(?:[/?][^\s#]*)?$/, FIELD_MESSAGES.urlWithoutPassword),
     /** `form` and `json` are POST requests with `body`. */
     request: z.enum(['get', 'form', 'json']).default('get'),
     body: z.string().max(2000).default(''),
     /** Each in the form `Name: value`. */
     headers: z
-      .array(
-        z.string().regex(/^[A-Za-z][A-Za-z0-9-]{0,60}: [ -~]{1,500}$/, 'a header such as X-Key: {secret}'),
-      )
+      .array(z.string().regex(/^[A-Za-z][A-Za-z0-9-]{0,60}: [ -~]{1,500}$/, FIELD_MESSAGES.httpHeader))
       .max(5)
       .default([]),
     /** For HTTP Basic authentication, with the secret as the password. */
     user: z
       .string()
-      .regex(/^[^:\p{Cc}]{1,200}$/u, 'a user name without a colon')
+      .regex(/^[^:\p{Cc}]{1,200}$/u, FIELD_MESSAGES.userWithoutColon)
       .nullable()
       .default(null),
     /** A text that every successful response contains, for providers that report errors with status 200. */
@@ -37,18 +36,15 @@ const providerSchema = z.discriminatedUnion('kind', [
     to: z
       .string()
       .max(200)
-      .regex(
-        /^(?:[\w.+-]|\{number\}|\{digits\})+@[A-Za-z0-9][A-Za-z0-9.-]*$/,
-        'an address such as {digits}@sms.example.net',
-      ),
+      .regex(/^(?:[\w.+-]|\{number\}|\{digits\})+@[A-Za-z0-9][A-Za-z0-9.-]*$/, FIELD_MESSAGES.smsAddress),
     /** The sender address that the provider knows. Bounces go to it. */
     from: z
       .string()
       .max(200)
-      .regex(/^[\w.+-]+@[A-Za-z0-9][A-Za-z0-9.-]*$/, 'an email address'),
+      .regex(/^[\w.+-]+@[A-Za-z0-9][A-Za-z0-9.-]*$/, FIELD_MESSAGES.address),
     subject: z
       .string()
-      .regex(/^\P{Cc}{0,200}$/u, 'one line of at most 200 characters')
+      .regex(/^\P{Cc}{0,200}$/u, FIELD_MESSAGES.shortLine)
       .default(''),
   }),
 ]);

@@ -2,8 +2,10 @@
  * The webmail policy: URL, retention and notifications. Partners are the external users who read mail there. Passwords follow
  * the PDF mail policy.
  */
+
 import { z } from 'zod';
 import { defineSetting } from '#domain/kernel/setting.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { commandWord } from '#domain/partners/pdf/pdf-policy.ts';
 
 export const webmailPolicySchema = z.strictObject({
@@ -13,7 +15,7 @@ export const webmailPolicySchema = z.strictObject({
     .max(500)
     .regex(
       /^(?:https:\/\/[^\s/?#@]+|http:\/\/(?:127\.0\.0\.1|localhost)(?::\d{1,5})?)(?:\/[^\s?#]*)?$/,
-      'an HTTPS URL without a query string',
+      FIELD_MESSAGES.httpsUrlWithoutQuery,
     )
     .nullable()
     .default(null),

@@ -4,10 +4,12 @@
  *
  * Stream `key-search`; always replaced as a whole. By default there are no lookups.
  */
+
 import { z } from 'zod';
 import { addressPatternProblems } from '#domain/formats/patterns/address-pattern.ts';
 import { compilePatterns } from '#domain/formats/patterns/pattern.ts';
 import { defineSetting } from '#domain/kernel/setting.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 
 /** The name of the built-in source, which no configured source may have. */
 export const DISCOVERY_SOURCE = 'domain key discovery';
@@ -19,12 +21,12 @@ export const addressPatterns = z
   .array(z.string().max(320))
   .max(PATTERNS_MAX)
   .refine((values) => values.length === 0 || addressPatternProblems(values).length === 0, {
-    error: 'addresses or domains: jo@example.org, example.org, .example.org for its subdomains',
+    error: FIELD_MESSAGES.addressPatterns,
   });
 
 const common = {
   /** A unique name, shown in the message trace and the log. */
-  name: z.string().regex(/^[^\p{Cc}\u2028\u2029]{1,60}$/u, 'a single-line name'),
+  name: z.string().regex(/^[^\p{Cc}\u2028\u2029]{1,60}$/u, FIELD_MESSAGES.singleLineName),
   /** The addresses to look up here. Empty means all. */
   addresses: addressPatterns.default([]),
   /**
@@ -38,7 +40,7 @@ const server = (scheme: string) =>
   z
     .string()
     .max(500)
-    .regex(new RegExp(`^${scheme}://[^\\s/?#@]+/?$`), 'a server URL without a path');
+    .regex(new RegExp(`^${scheme}://[^\\s/?#@]+/?$`), FIELD_MESSAGES.serverUrl);
 
 /** The CAs (PEM) to trust for the server's certificate, if it is not from a public CA. */
 const authority = z.string().max(100_000).nullable().default(null);

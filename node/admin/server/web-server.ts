@@ -246,7 +246,7 @@ function serveApi(app: FastifyInstance, auth: RequestAuth, deps: ApiDeps, limits
               const waitSeconds = caller === null ? 0 : limits(caller.actor, procedure);
               if (waitSeconds === 0) return;
               res.header('retry-after', waitSeconds);
-              throw new AdminRefusal('rate-limited', `Too many calls. Try again in ${waitSeconds} s.`);
+              throw new AdminRefusal('rate-limited', 'general.rateLimited', { seconds: waitSeconds });
             },
           };
         },

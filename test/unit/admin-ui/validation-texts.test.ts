@@ -5,8 +5,10 @@ import { pathToFileURL } from 'node:url';
 import { createInstance } from 'i18next';
 import { z } from 'zod';
 import { readRuleSource } from '#node/admin/features/policy/rules/rule-source.ts';
+import { textFileInput } from '#node/admin/server/api/file-input.ts';
 import { invalidField } from '#node/admin/server/api/invalid-field.ts';
 import { line, reason } from '#node/admin/server/api/trpc.ts';
+import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
 import { problemText } from '../../../admin-ui/src/api/reasons.ts';
 import { adminTexts } from '../../support/admin-texts.ts';
 
@@ -57,5 +59,7 @@ it('translates the errors of a field', async () => {
   assert.equal(textFor(z.number().positive(), 0), 'Der Wert muss größer als 0 sein.');
   assert.equal(textFor(z.int(), 1.5), 'Geben Sie eine ganze Zahl ein.');
   assert.equal(textFor(z.array(z.string()).min(1), []), 'Mindestens 1 Eintrag ist erforderlich.');
+  assert.equal(textFor(trustedAuthorities, 'a'), 'CA-Zertifikate im PEM-Format');
+  assert.equal(textFor(textFileInput(2048), 'a'.repeat(2049)), 'die Datei ist größer als 2 KB');
   assert.equal(textFor(z.string().regex(/a/, 'a text with an a'), 'b'), 'a text with an a');
 });

@@ -4,13 +4,15 @@
  * Results are sent as JSON: no bigint (positions are decimal strings), Uint8Array only where declared, and times in
  * milliseconds since the Unix epoch.
  *
- * A rejected command throws `AdminRefusal`, and an unreachable process `AdminRefusal('unavailable')`. Any other error
+ * A rejected command throws `AdminRefusal`, and an unreachable process one with the code `unavailable`. Any other error
  * is a bug.
  *
  * `Actor` is recorded in a command's events: who, why, and the request ID that makes a repeated request idempotent.
  */
 
 import type { Message } from '#domain/kernel/text/message.ts';
+import { type FactsArgument, type RefusalText, refusalText, type TextCode } from './refusal-text.ts';
+
 export interface Actor {
   /** `operator/<id>` or `cli`. */
   readonly actor: string;
@@ -43,12 +45,12 @@ export type RefusalCode =
   | 'unavailable' // a required process is not responding
   | 'not-writable'; // the event log is not writable
 
-/** An expected refusal. `message` is shown to the operator and must never contain a secret. */
-export class AdminRefusal extends Error {
+/** An expected refusal. Its text is shown to the operator, so its facts must never contain a secret. */
+export class AdminRefusal<Text extends TextCode = TextCode> extends Error implements RefusalText {
   readonly code: RefusalCode;
-  /** The message as a code from `reasons.json`, if it has a translation. */
-  readonly messageCode: Message | undefined;
-  constructor(code: RefusalCode, message: string, messageCode?: Message) {
+  readonly messageCode: Message;
+  constructor(code: RefusalCode, text: Text | RefusalText, ...facts: FactsArgument<Text>) {
+    const { message, messageCode } = typeof text === 'string' ? refusalText(text, ...facts) : text;
     super(message);
     this.name = 'AdminRefusal';
     this.code = code;
@@ -57,16 +59,9 @@ export class AdminRefusal extends Error {
 }
 
 export const needsConfirmation = (): AdminRefusal =>
-  new AdminRefusal(
-    'needs-confirmation',
-    'Confirm your identity (session.confirm, or sign in again), then repeat the call.',
-  );
+  new AdminRefusal('needs-confirmation', 'signIn.confirmIdentity');
 
-export const notAvailableInPast = (): AdminRefusal =>
-  new AdminRefusal(
-    'only-now',
-    'This information is not in the event log, so it is available for the present only.',
-  );
+export const notAvailableInPast = (): AdminRefusal => new AdminRefusal('only-now', 'audit.presentOnly');
 
 export interface Page<T> {
   readonly rows: readonly T[];

@@ -16,11 +16,7 @@ interface GuardedCall {
 
 const currentCall = new AsyncLocalStorage<GuardedCall>();
 
-const endsDowngrade = (): AdminRefusal =>
-  new AdminRefusal(
-    'ends-downgrade',
-    'This change needs a newer event log format. Afterwards, you cannot downgrade to a release that does not read it.',
-  );
+const endsDowngrade = (): AdminRefusal => new AdminRefusal('ends-downgrade', 'audit.endsDowngrade');
 
 /** The ledger for services. Outside `keepingLogFormat`, it behaves like the given one. */
 export function withDowngradeGuard(ledger: LedgerPort, models: ReadModels): LedgerPort {

@@ -1,5 +1,6 @@
 /** The input of every procedure that takes a file. A file that is too large is reported by its size, not its length in base64. */
 import { z } from 'zod';
+import { limitMessage } from './invalid-field.ts';
 
 const KB = 1024;
 export const MB = 1024 * KB;
@@ -11,9 +12,8 @@ export const LIST_BYTES_MAX = 10.5 * MB;
 /** For a few certificates, or a key with its chain, which is about 20 KB. */
 export const SMALL_FILE_BYTES_MAX = 500 * KB;
 
-/** The admin UI recognises this wording and translates it. */
 export const fileTooLarge = (bytesMax: number): string =>
-  `the file is larger than ${bytesMax < MB ? `${Math.round(bytesMax / KB)} KB` : `${bytesMax / MB} MB`}`;
+  limitMessage('fileTooLarge', bytesMax < MB ? `${Math.round(bytesMax / KB)} KB` : `${bytesMax / MB} MB`);
 
 export const base64Input = (bytesMax = FILE_BYTES_MAX) =>
   z.base64().max(Math.ceil(bytesMax / 3) * 4, fileTooLarge(bytesMax));

@@ -1,5 +1,6 @@
 /** A validation error as the API reports it: Zod's message, and the constraint as data for clients that phrase it themselves. */
 import { config, type core } from 'zod';
+import catalogue from '#locales/en/admin/field-errors.json' with { type: 'json' };
 import { NAME_RULES } from './name-input.ts';
 
 export type Constraint =
@@ -11,28 +12,38 @@ export type Constraint =
   | { kind: 'name'; allows: keyof typeof NAME_RULES }
   | { kind: 'union' };
 
-/** Messages of widely used fields. A client can translate them by their key, which it gets as `messageCode`. */
-export const FIELD_MESSAGES = {
-  email: 'must be an email address, such as anna@example.org',
-  domain: 'must be a domain name, such as example.org',
-  line: 'one line of text',
-  reason: 'enter a reason of at least 3 characters',
-} as const;
-
 export interface InvalidField {
   readonly field: string;
   readonly message: string;
+  /** The message's key in `field-errors.json`. */
   readonly messageCode?: string;
+  /** The value of the message's placeholder, if it has one. */
+  readonly limit?: string;
   /** Null if only the message describes it. */
   readonly constraint: Constraint | null;
 }
 
+/** Zod keeps only the text of a message, so this finds its code again. */
+const codesByMessage = new Map<string, Pick<InvalidField, 'messageCode' | 'limit'>>(
+  Object.entries(catalogue.invalid).map(([messageCode, message]) => [message, { messageCode }]),
+);
+
+/** A schema's message that names its limit. The other messages are in `FIELD_MESSAGES`. */
+export function limitMessage(
+  messageCode: keyof typeof catalogue.invalidLimit,
+  value: string | number,
+): string {
+  const limit = String(value);
+  const message = catalogue.invalidLimit[messageCode].replace('{{limit}}', limit);
+  codesByMessage.set(message, { messageCode, limit });
+  return message;
+}
+
 export function invalidField(issue: core.$ZodIssue): InvalidField {
-  const [messageCode] = Object.entries(FIELD_MESSAGES).find(([, text]) => text === issue.message) ?? [];
   return {
     field: issue.path.join('.'),
     message: issue.message,
-    ...(messageCode && { messageCode }),
+    ...codesByMessage.get(issue.message),
     constraint: constraintOf(issue),
   };
 }

@@ -12,7 +12,7 @@ export interface TableRow {
 export function textOf(bytes: Uint8Array): string {
   const read = decodeText(bytes);
   if (read.kind === 'text') return read.text;
-  throw new AdminRefusal('malformed', `line ${read.line}: ${read.reason}`);
+  throw new AdminRefusal('malformed', 'input.atLine', { line: read.line, problem: read.reason });
 }
 
 interface FileText {
@@ -38,7 +38,10 @@ export function spreadsheetDecoder(codePage: string | null): (block: Uint8Array)
     detected ??= encodingOf(block);
     const read = decodeText(block, detected);
     if (read.kind === 'refused') {
-      const refusal = new AdminRefusal('malformed', `line ${linesBefore + read.line}: ${read.reason}`);
+      const refusal = new AdminRefusal('malformed', 'input.atLine', {
+        line: linesBefore + read.line,
+        problem: read.reason,
+      });
       if (detected !== 'utf-8' || block.includes(0)) throw refusal;
       notUnicode ??= refusal;
     }
@@ -101,10 +104,7 @@ export function csvReader({ skipsSpaces = false } = {}): (block: string, isLast:
 }
 
 const unclosedQuote = (line: number): AdminRefusal =>
-  new AdminRefusal(
-    'malformed',
-    `line ${line}: a quotation mark is not closed, so the table cannot be read. Close or remove it.`,
-  );
+  new AdminRefusal('malformed', 'tables.unclosedQuote', { line });
 
 /** Incomplete text ends inside a quoted cell. */
 function recordsOf(
@@ -130,7 +130,7 @@ function recordsOf(
   } catch (error) {
     if (!(error instanceof CsvError)) throw error;
     if (error.code === 'CSV_QUOTE_NOT_CLOSED') return { records, isComplete: false };
-    throw new AdminRefusal('malformed', `The table cannot be read: ${error.code}`);
+    throw new AdminRefusal('malformed', 'tables.unreadable', { detail: error.code });
   }
 }
 

@@ -13,6 +13,7 @@ import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { SystemQueuePorts } from '#node/storage/queue/queue-writer.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from './admin-request.ts';
+import { type PlainTextCode, quotedText } from './refusal-text.ts';
 import { sortedRows } from './sorted-rows.ts';
 
 export interface ServiceDeps extends ProcessContext, Pick<SystemQueuePorts, 'systemQueue'> {
@@ -29,142 +30,97 @@ export interface ServiceDeps extends ProcessContext, Pick<SystemQueuePorts, 'sys
 export const clockOf = ({ past }: Pick<ServiceDeps, 'past'>): number => past?.atMs ?? Date.now();
 
 /** Maps the deciders' refusals to the admin server's codes and a text for the operator. */
-const REFUSALS: Readonly<Record<string, [RefusalCode, string]>> = {
-  'already-exists': ['already-known', 'This entry already exists.'],
-  'already-known': ['already-known', 'This entry is already known.'],
-  'already-lives-there': ['already-known', 'The cluster key is already stored there.'],
-  'not-ready': [
-    'not-allowed',
-    'The HSMs are not ready for the cluster key. Run sealgate hsm move-in --dry-run to see what is missing.',
-  ],
-  'already-open': ['already-known', 'This account is already active.'],
-  'already-ours': ['already-known', 'This is already one of your mail domains.'],
-  'not-ours': ['unknown', 'This is not one of your mail domains.'],
-  'not-a-domain': ['malformed', 'This is not a domain name.'],
-  'not-enrolled': ['unknown', 'There is no user with this address.'],
-  withdrawn: ['not-allowed', 'This user was removed. Add the user again first.'],
-  'list-changed': ['conflict', 'Someone else has changed this list in the meantime. Preview the file again.'],
-  'list-of-other-kind': [
-    'not-allowed',
-    'This list contains users and the file contains groups, or the reverse. Choose another list name.',
-  ],
-  'takes-many': [
-    'not-allowed',
-    'This removes data from more than 10% of the users in the list. Review the preview and confirm it.',
-  ],
-  'no-such-directory': ['unknown', 'There is no directory with this name.'],
-  'list-of-another-directory': [
-    'not-allowed',
-    "Another directory already maintains this list. Use separate lists for this directory's users and groups.",
-  ],
-  'list-too-large': ['not-allowed', 'There are too many changes at once. Split the file into several lists.'],
-  'own-deputy': ['malformed', 'A user cannot be their own delegate.'],
-  'no-such-time': [
-    'malformed',
-    'The end must be in the future, after the start, and within 400 days of the start.',
-  ],
-  'no-deputy': ['unknown', 'This user has no delegate.'],
-  'malformed-address': ['malformed', 'This is not an email address.'],
-  'malformed-name': ['malformed', 'The name must have at most 64 characters, and no control characters.'],
-  'not-an-organisation-name': [
-    'malformed',
-    'The name must not end with a hyphen, be "first" or "all", or be that of a removed organisation.',
-  ],
-  malformed: ['malformed', 'The input cannot be read.'],
-  'shared-name': [
-    'not-allowed',
-    'All customers of this cloud service present a certificate with this name. Add it as a cloud mail server instead.',
-  ],
-  'not-tested': [
-    'not-allowed',
-    'A test bounce must be delivered first. Run sealgate cloud test-bounce, or the test in the admin UI.',
-  ],
-  'in-use': ['not-allowed', 'Mail is currently returned through this route. Turn that off first.'],
-  'old-word-counts': ['not-allowed', 'The previous secret is still valid. Remove it first.'],
-  'no-certificate': ['not-allowed', 'First set the certificate that the gateway presents to this tenant.'],
-  'nobody-to-do': ['not-allowed', 'No user in this scope has a certificate to replace.'],
-  'one-is-under-way': ['conflict', 'A reissue is already in progress. Finish or cancel it first.'],
-  'none-is-under-way': ['unknown', 'No reissue is in progress.'],
-  'doubtful-root-list': ['conflict', 'The root list has changed in the meantime. Preview the update again.'],
-  'no-draft': ['unknown', 'There is no draft.'],
-  'built-in-role': ['already-known', 'A built-in role has this name. Choose another.'],
-  'role-is-held': ['not-allowed', 'This role is assigned to operators. Give them other roles first.'],
-  'draft-changed': ['conflict', 'Someone else has changed the draft in the meantime. Review it again.'],
-  'settings-changed': [
-    'conflict',
-    'Someone else has changed the settings in the meantime. Review them again.',
-  ],
-  'draft-is-scheduled': [
-    'not-allowed',
-    'The draft is scheduled for publication. Cancel the schedule first: sealgate policy unschedule.',
-  ],
-  'time-is-past': ['malformed', 'This time is in the past. Choose a future time, or publish now.'],
-  'nothing-before': ['unknown', 'There is no earlier published rule set.'],
-  'no-role': ['malformed', 'At least one role is required.'],
-  'last-administrator': ['last-administrator', 'This is the last administrator.'],
-  'no-address': ['malformed', 'It contains no email address, so it cannot be used for encryption.'],
-  'key-of-another-owner': ['not-allowed', 'The same key already belongs to another address.'],
-  'address-change-needs-operator': ['not-allowed', 'Its email addresses have changed.'],
-  unknown: ['unknown', 'No such entry exists.'],
-  revoked: ['revoked', 'It has been revoked, which cannot be undone.'],
-  expired: ['expired', 'It has expired.'],
-  'no-password': ['unknown', 'There is no such password.'],
-  'another-pair': [
-    'not-allowed',
-    'This password is not sent to the sender: the recipient chose it, or it is shared by all senders.',
-  ],
-  'registration-needs-portal': [
-    'not-allowed',
-    'External users choose their password in the browser. First enter the portal URL, or the webmail URL on the Webmail page.',
-  ],
-  'too-many-bits-for-aes-128': [
-    'not-allowed',
-    'With AES-128, PDF readers use only the first 32 characters of a password. Choose fewer bits.',
-  ],
-  'no-pending-change': ['unknown', 'This signing key is not pending review for this domain.'],
-  'publication-changed': ['conflict', 'The statement has changed in the meantime. Try again.'],
-  'two-of-one-name': ['conflict', 'Two entries have the same name. Give each a unique name.'],
-  'another-replacement': ['conflict', 'Another member is being replaced. Finish or cancel that first.'],
-  'another-upgrade': ['conflict', 'An upgrade is in progress or has stopped. Finish or cancel it first.'],
-  'no-upgrade': ['unknown', 'No upgrade is in progress.'],
-  'nothing-to-upgrade': ['not-allowed', 'All gateways already run this version.'],
-  'too-many': ['not-allowed', 'The limit has been reached. Remove an entry first.'],
-  'messenger-needs-address': ['not-allowed', 'Enter the address of the delivery service (messenger).'],
-  'sms-placeholder-missing': [
-    'malformed',
-    'The provider needs the recipient, as {number} or {digits}, and the message, as {text}.',
-  ],
-  'sms-secret-missing': [
-    'not-allowed',
-    "Enter the provider's password or API key. It must be entered again when the host changes.",
-  ],
-  'own-request': ['not-allowed', 'This is your own request. Another operator has to approve it.'],
-  'wrong-role': ['not-allowed', 'Your roles do not allow you to approve this.'],
-  'not-a-person': [
-    'not-allowed',
-    'Four-eyes approval requires you to identify yourself: --operator NAME --operator-password-file FILE',
-  ],
-  'request-ended': ['expired', 'This request is closed: it was declined, was used or has expired.'],
-  'others-wait': [
-    'not-allowed',
-    'New DKIM keys for this mail domain are already waiting for their DNS records. Activate or revoke them first.',
-  ],
-  'no-second-person': [
-    'not-allowed',
-    'No second operator could approve this. First add one who is allowed to do the same, and have them sign in.',
-  ],
-};
+const REFUSALS = {
+  'already-exists': ['already-known', 'general.alreadyExists'],
+  'already-known': ['already-known', 'general.alreadyKnown'],
+  'already-lives-there': ['already-known', 'hsm.clusterKeyAlreadyThere'],
+  'not-ready': ['not-allowed', 'hsm.notReadyForClusterKey'],
+  'already-open': ['already-known', 'webmail.alreadyActive'],
+  'already-ours': ['already-known', 'domains.alreadyAdded'],
+  'not-ours': ['unknown', 'domains.notFound'],
+  'not-a-domain': ['malformed', 'input.notDomain'],
+  'not-enrolled': ['unknown', 'users.notFound'],
+  withdrawn: ['not-allowed', 'users.removed'],
+  'list-changed': ['conflict', 'lists.changed'],
+  'list-of-other-kind': ['not-allowed', 'lists.otherKind'],
+  'takes-many': ['not-allowed', 'lists.removesMany'],
+  'no-such-directory': ['unknown', 'directories.notFound'],
+  'list-of-another-directory': ['not-allowed', 'directories.listTaken'],
+  'list-too-large': ['not-allowed', 'lists.tooManyChanges'],
+  'own-deputy': ['malformed', 'delegates.self'],
+  'no-such-time': ['malformed', 'delegates.invalidPeriod'],
+  'no-deputy': ['unknown', 'delegates.notFound'],
+  'malformed-address': ['malformed', 'input.notAddress'],
+  'malformed-name': ['malformed', 'input.invalidName'],
+  'not-an-organisation-name': ['malformed', 'organisations.invalidName'],
+  malformed: ['malformed', 'input.unreadable'],
+  'shared-name': ['not-allowed', 'cloud.sharedName'],
+  'not-tested': ['not-allowed', 'cloud.notTested'],
+  'in-use': ['not-allowed', 'cloud.routeInUse'],
+  'old-word-counts': ['not-allowed', 'cloud.previousSecretValid'],
+  'no-certificate': ['not-allowed', 'cloud.noCertificate'],
+  'nobody-to-do': ['not-allowed', 'ca.nothingToReissue'],
+  'one-is-under-way': ['conflict', 'ca.reissueRunning'],
+  'none-is-under-way': ['unknown', 'ca.noReissue'],
+  'doubtful-root-list': ['conflict', 'roots.changed'],
+  'no-draft': ['unknown', 'policy.noDraft'],
+  'built-in-role': ['already-known', 'operators.builtInRole'],
+  'role-is-held': ['not-allowed', 'operators.roleInUse'],
+  'draft-changed': ['conflict', 'policy.draftChanged'],
+  'settings-changed': ['conflict', 'settings.changed'],
+  'draft-is-scheduled': ['not-allowed', 'policy.draftScheduled'],
+  'time-is-past': ['malformed', 'policy.timeInPast'],
+  'nothing-before': ['unknown', 'policy.noEarlierRuleSet'],
+  'no-role': ['malformed', 'operators.roleRequired'],
+  'last-administrator': ['last-administrator', 'operators.lastAdministrator'],
+  'no-address': ['malformed', 'certificates.noAddress'],
+  'key-of-another-owner': ['not-allowed', 'certificates.keyOfAnotherOwner'],
+  'address-change-needs-operator': ['not-allowed', 'certificates.addressesChanged'],
+  unknown: ['unknown', 'general.notFound'],
+  revoked: ['revoked', 'general.revoked'],
+  expired: ['expired', 'general.expired'],
+  'no-password': ['unknown', 'pdf.noPassword'],
+  'another-pair': ['not-allowed', 'pdf.notForSender'],
+  'registration-needs-portal': ['not-allowed', 'pdf.registrationNeedsUrl'],
+  'too-many-bits-for-aes-128': ['not-allowed', 'pdf.tooManyBits'],
+  'no-pending-change': ['unknown', 'discovery.noPendingChange'],
+  'publication-changed': ['conflict', 'discovery.statementChanged'],
+  'two-of-one-name': ['conflict', 'general.duplicateName'],
+  'another-replacement': ['conflict', 'cluster.replacementRunning'],
+  'another-upgrade': ['conflict', 'upgrade.running'],
+  'no-upgrade': ['unknown', 'upgrade.notRunning'],
+  'nothing-to-upgrade': ['not-allowed', 'upgrade.upToDate'],
+  'too-many': ['not-allowed', 'general.limitReached'],
+  'messenger-needs-address': ['not-allowed', 'pdf.messengerAddressMissing'],
+  'sms-placeholder-missing': ['malformed', 'sms.placeholderMissing'],
+  'sms-secret-missing': ['not-allowed', 'sms.secretMissing'],
+  'own-request': ['not-allowed', 'approvals.ownRequest'],
+  'wrong-role': ['not-allowed', 'approvals.wrongRole'],
+  'not-a-person': ['not-allowed', 'approvals.anonymous'],
+  'request-ended': ['expired', 'approvals.closed'],
+  'others-wait': ['not-allowed', 'dkim.othersPending'],
+  'no-second-person': ['not-allowed', 'approvals.noSecondOperator'],
+} satisfies Record<string, [RefusalCode, PlainTextCode]>;
 
-export function refusal(reason: string): AdminRefusal {
-  const [code, message] = REFUSALS[reason] ?? ['not-allowed', `${reason.replaceAll('-', ' ')}.`];
-  return new AdminRefusal(code, message);
+/** Refusals that services rarely pass on. Their texts are keyed by the refusal itself. */
+type RareRefusal<Code = PlainTextCode> = Code extends `decider.${infer Refusal}` ? Refusal : never;
+
+/** The refusals that have a text. A service cannot use a decider that has any other. */
+export type DeciderRefusal = keyof typeof REFUSALS | RareRefusal;
+
+const isMapped = (reason: DeciderRefusal): reason is keyof typeof REFUSALS => Object.hasOwn(REFUSALS, reason);
+
+export function refusal(reason: DeciderRefusal): AdminRefusal {
+  if (!isMapped(reason)) return new AdminRefusal('not-allowed', `decider.${reason}`);
+  const [code, text] = REFUSALS[reason];
+  return new AdminRefusal(code, text);
 }
 
 /** A command whose time defaults to the actor's. */
 export type Undated<C> = C extends unknown ? Omit<C, 'at'> & { readonly at?: number } : never;
 
 /** Executes a command and waits until the local read models reflect it. Rejects with AdminRefusal. */
-export async function perform<C, E extends { readonly type: string }, S, R extends string>(
+export async function perform<C, E extends { readonly type: string }, S, R extends DeciderRefusal>(
   deps: ServiceDeps,
   decider: Decider<C, E, S, R>,
   stream: string,
@@ -181,7 +137,7 @@ export async function perform<C, E extends { readonly type: string }, S, R exten
 /** Records a setting's new value, unless it has that value already. Rejects with AdminRefusal. */
 export async function recordSetting<Value>(
   deps: ServiceDeps,
-  setting: Setting<Value>,
+  setting: Setting<Value, DeciderRefusal>,
   value: NoInfer<Value>,
   by: Actor,
 ): Promise<void> {
@@ -200,27 +156,24 @@ export function toRefusal(error: Error & { code?: string }): Error {
   switch (error.code) {
     case 'disconnected':
     case 'unavailable':
-      return new AdminRefusal('unavailable', 'A gateway process is not responding. Try again in a moment.');
+      return new AdminRefusal('unavailable', 'general.processNotResponding');
     case 'version-conflict':
-      return new AdminRefusal('conflict', 'Someone else has changed this in the meantime. Review it again.');
+      return new AdminRefusal('conflict', 'general.changed');
     case 'no-quorum':
     case 'log-damaged':
     case 'quota-full':
     case 'fenced':
-      return new AdminRefusal('not-writable', `Changes cannot be saved at the moment: ${error.message}`);
+      return new AdminRefusal('not-writable', 'general.notWritable', { detail: error.message });
     case 'wrong-password':
-      return new AdminRefusal('wrong-password', 'The password for this file is incorrect.');
+      return new AdminRefusal('wrong-password', 'input.wrongFilePassword');
     case 'malformed':
     case 'wrong-key-type':
     case 'unsupported':
-      return new AdminRefusal('malformed', error.message);
+      return new AdminRefusal('malformed', quotedText(error));
     case 'key-stays':
-      return new AdminRefusal(
-        'not-allowed',
-        'This private key is stored in a hardware security module (HSM) and cannot be exported. If you need a copy, create a new key.',
-      );
+      return new AdminRefusal('not-allowed', 'hsm.keyStays');
     case 'no-such-key':
-      return new AdminRefusal('unknown', 'There is no such key.');
+      return new AdminRefusal('unknown', 'certificates.noKey');
     default:
       return error;
   }
@@ -249,6 +202,6 @@ export function knownOrganisation(
   { organisations }: Pick<ReadModels, 'organisations'>,
   name: string,
 ): string {
-  if (!organisations.has(name)) throw new AdminRefusal('unknown', 'There is no organisation with this name.');
+  if (!organisations.has(name)) throw new AdminRefusal('unknown', 'organisations.notFound');
   return name;
 }

@@ -2,7 +2,9 @@
  * Resolves IDs as operators type them: in full, or as the prefix shown in tables and traces. A message's ID also
  * matches the IDs derived from it, such as its queued copy or quarantined part.
  */
+
 import { AdminRefusal } from './admin-request.ts';
+import type { PlainTextCode, RefusalText } from './refusal-text.ts';
 
 /** The gateway and epoch that precede the unique part, shared by all of that gateway's messages. */
 const SHARED_PREFIX = /^[a-z0-9-]+\.\d+\./;
@@ -28,7 +30,7 @@ export function matchShortId<C extends Candidate>(input: string, candidates: rea
 export function resolveShortId<C extends Candidate>(
   input: string,
   candidates: readonly C[],
-  notFound: string,
+  notFound: PlainTextCode | RefusalText,
 ): C {
   const matches = matchShortId(input, candidates);
   const [only, ...others] = matches;
@@ -37,8 +39,9 @@ export function resolveShortId<C extends Candidate>(
   const descriptions = matches
     .slice(0, CANDIDATES_MAX)
     .map(({ id, recipients }) => (recipients.length > 0 ? `${id} (to ${recipients.join(', ')})` : id));
-  throw new AdminRefusal(
-    'malformed',
-    `${input} matches ${matches.length} entries; specify one of them: ${descriptions.join('; ')}`,
-  );
+  throw new AdminRefusal('malformed', 'input.ambiguousId', {
+    value: input,
+    count: matches.length,
+    candidates: descriptions.join('; '),
+  });
 }

@@ -7,6 +7,7 @@
 import { randomUUID } from 'node:crypto';
 import { initTRPC, TRPCError } from '@trpc/server';
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import {
   type Actor,
   AdminRefusal,
@@ -18,13 +19,14 @@ import type { AdminContext, AdminServices } from './context.ts';
 import { describeDisclosure } from './describe-disclosure.ts';
 import { keepingLogFormat } from './downgrade-guard.ts';
 import { runGuarded, runReported } from './exposure.ts';
-import { FIELD_MESSAGES, invalidField } from './invalid-field.ts';
+import { invalidField } from './invalid-field.ts';
 import {
   type ChangeDeclaration,
   exposedAction,
   type ProcedureMeta,
   type ReadDeclaration,
 } from './procedure-meta.ts';
+import { findMessageCode, refusalText } from './refusal-text.ts';
 
 const TRPC_CODES: Readonly<Record<RefusalCode, TRPCError['code']>> = {
   unknown: 'NOT_FOUND',
@@ -56,9 +58,10 @@ const t = initTRPC
     isDev: false, // Never include a stack trace in a response.
     errorFormatter({ shape, error }) {
       const refusal = error.cause instanceof AdminRefusal ? error.cause.code : null;
-      const messageCode = error.cause instanceof AdminRefusal ? error.cause.messageCode : undefined;
+
       const invalid = error.cause instanceof z.ZodError ? error.cause.issues.map(invalidField) : null;
       const message = error.code === 'INTERNAL_SERVER_ERROR' ? 'internal error' : shape.message;
+      const messageCode = findMessageCode(error.cause instanceof AdminRefusal ? error.cause : { message });
       return {
         ...shape,
         message: invalid ? 'invalid input' : message,
@@ -87,11 +90,10 @@ const withAccess = t.middleware(({ path, ctx, meta, next }) => {
       : new TRPCError({ code: 'UNAUTHORIZED', message: 'sign in first' });
   }
   if ((ctx.caller?.mustChange || ctx.caller?.mustSetUpFactor) && !path.startsWith('session.')) {
-    const step = ctx.caller.mustChange ? 'set your own password' : 'set up two-factor authentication';
-    throw new TRPCError({
-      code: 'PRECONDITION_FAILED',
-      message: `Sign in to the admin UI first and ${step}.`,
-    });
+    const { message } = refusalText(
+      ctx.caller.mustChange ? 'signIn.ownPasswordRequired' : 'signIn.twoFactorRequired',
+    );
+    throw new TRPCError({ code: 'PRECONDITION_FAILED', message });
   }
   // The CLI and API tokens have no session and are never asked to authenticate again.
   const session = ctx.caller?.session;
@@ -103,7 +105,7 @@ const withAccess = t.middleware(({ path, ctx, meta, next }) => {
 const withPastView = t.middleware(async ({ ctx, meta, next }) => {
   const { at, caller } = ctx;
   if (at === undefined || meta?.past === 'ignored') return next();
-  if (meta?.changes) throw new AdminRefusal('only-now', 'Nothing can be changed in the past.');
+  if (meta?.changes) throw new AdminRefusal('only-now', 'audit.pastIsReadOnly');
   if (!caller?.procedures.has('audit.moment'))
     throw new TRPCError({ code: 'FORBIDDEN', message: 'your roles do not allow viewing the past' });
   if (!meta?.past) throw notAvailableInPast();

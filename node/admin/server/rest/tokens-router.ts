@@ -65,18 +65,14 @@ export const tokensRouter = router({
       const callerOrganisation = ctx.caller?.organisation ?? null;
       const organisation = input.organisation ?? callerOrganisation;
       if (callerOrganisation !== null && organisation !== callerOrganisation)
-        throw new AdminRefusal('not-allowed', 'You can create tokens only for your own organisation.');
+        throw new AdminRefusal('not-allowed', 'tokens.otherOrganisation');
       const known = availableScopes(ctx);
       const unknown = scope.filter((entry) => !known.includes(entry));
       if (unknown.length > 0) {
-        const choose = 'Choose from the list in the admin UI, or from: sealgate tokens scopes';
-        throw new AdminRefusal(
-          'malformed',
-          `Your tokens cannot have the scope ${unknown.join(', ')}. ${choose}`,
-        );
+        throw new AdminRefusal('malformed', 'tokens.scopeUnavailable', { scopes: unknown });
       }
       if (organisation !== null && scope.includes(METRICS_SCOPE))
-        throw new AdminRefusal('not-allowed', 'Metrics cover the whole gateway. Omit the organisation.');
+        throw new AdminRefusal('not-allowed', 'tokens.metricsAreGlobal');
       return ctx.services.tokens.make(
         { name, scope: [...new Set(scope)], days, organisation },
         actorOf(ctx, why),
@@ -87,7 +83,7 @@ export const tokensRouter = router({
     .input(z.strictObject({ id: line(100).min(1), reason }))
     .mutation(async ({ ctx, input }) => {
       if (!(await tokensOf(ctx)).some(({ id }) => id === input.id))
-        throw new AdminRefusal('unknown', 'There is no token with this ID.');
+        throw new AdminRefusal('unknown', 'tokens.notFound');
       await ctx.services.tokens.revoke({ id: input.id }, actorOf(ctx, input.reason));
     }),
 });

@@ -20,7 +20,7 @@ export const viewerOf = (ctx: AdminContext) => ({
 /** The approver's session still decides whether to authenticate again, but cannot stand for the requester's own. */
 async function requesterContext(ctx: AdminContext, requester: string): Promise<AdminContext> {
   const caller = await ctx.signIn.absentCaller(requester);
-  if (caller === null) throw new AdminRefusal('not-allowed', 'Only the requester can apply this request.');
+  if (caller === null) throw new AdminRefusal('not-allowed', 'approvals.onlyRequester');
   const session = ctx.caller?.session;
   return ctx.forCaller({ ...caller, ...(session && { session: { ...session, id: '' } }) });
 }
@@ -71,10 +71,7 @@ export const approvalsRouter = router({
       );
       const forbiddenActions = changed.filter((act) => !approvableActions(ctx).includes(act));
       if (forbiddenActions.length > 0) {
-        throw new AdminRefusal(
-          'not-allowed',
-          `You can change this only for actions that you may perform yourself, which excludes ${forbiddenActions.join(', ')}.`,
-        );
+        throw new AdminRefusal('not-allowed', 'approvals.actionsForbidden', { actions: forbiddenActions });
       }
       await ctx.services.approvals.setPolicy({ acts: input.acts }, actorOf(ctx, input.reason));
     }),
@@ -94,14 +91,13 @@ export const approvalsRouter = router({
       const call = await ctx.services.guard.approvedCall(input.id, actorOf(ctx, '').actor, input.asApprover);
       const context = input.asApprover ? await requesterContext(ctx, call.requester) : ctx;
       const procedure = ctx.access.procedures.find(({ name }) => name === call.procedure);
-      if (!procedure)
-        throw new AdminRefusal('unknown', 'This request was made on a newer version. Apply it there.');
+      if (!procedure) throw new AdminRefusal('unknown', 'approvals.fromNewerVersion');
       // A change of settings reports its failure in the response.
       const result = (await procedure.call(context, call.input)) as
         | { kind?: string; problem?: string }
         | undefined;
       if (result?.kind === 'put-back')
-        throw new AdminRefusal('not-allowed', `The change was rolled back: ${result.problem}`);
+        throw new AdminRefusal('not-allowed', 'approvals.rolledBack', { detail: result.problem ?? '' });
       return { procedure: procedure.name, note: result?.problem ?? '' };
     }),
 });

@@ -142,7 +142,7 @@ export function approvalsService(deps: ServiceDeps, access: AccessRules) {
         .open(by.atMs)
         .filter((item) => (organisation ?? item.organisation) === item.organisation)
         .map(({ facts }) => ({ id: facts.approvalId, recipients: [] }));
-      const resolved = resolveShortId(id, candidates, 'No pending request has this ID.');
+      const resolved = resolveShortId(id, candidates, 'approvals.noPendingRequest');
       const type = decision === 'approve' ? ('Approve' as const) : ('Decline' as const);
       const command = { type, by: by.actor, acts, at: by.atMs };
       await perform(deps, approvalDecider, approvalStream(resolved.id), command, by);
@@ -157,10 +157,7 @@ export function approvalsService(deps: ServiceDeps, access: AccessRules) {
       if (approvals.protectsContent) {
         if (APPROVABLE_ACTIONS.every((act) => acts.includes(act))) return;
         if (by.actor !== 'cli' || acts.length > 0)
-          throw new AdminRefusal(
-            'not-allowed',
-            'Content protection covers every action. An administrator must turn it off first.',
-          );
+          throw new AdminRefusal('not-allowed', 'approvals.coveredByProtection');
       }
       await replacePolicy(acts, by);
     },
@@ -168,10 +165,7 @@ export function approvalsService(deps: ServiceDeps, access: AccessRules) {
     async setProtection({ enabled }: { enabled: boolean }, by: Actor) {
       await awaitReadModels(deps);
       if (enabled && !approvals.protectsContent && (countApprovers()['change-operators'] ?? 0) < 2)
-        throw new AdminRefusal(
-          'not-allowed',
-          'Content protection needs two administrators, because some requests can be approved only by an administrator. An account counts once its owner has signed in and chosen a password.',
-        );
+        throw new AdminRefusal('not-allowed', 'approvals.needsTwoAdministrators');
       const chosen = approvals.policy.filter((act) => act !== 'all');
       await replacePolicy(enabled ? [...chosen, 'all'] : chosen, by);
     },

@@ -51,10 +51,7 @@ export function guardService(deps: ServiceDeps) {
       if (by.actor === 'cli' && action.act === 'change-operators')
         return withoutApproval(deps, action, by, run);
       if ((action.about.change ?? '').length > CHANGE_CHARS_MAX)
-        throw new AdminRefusal(
-          'not-allowed',
-          'This change is too large to review. Make it in several steps.',
-        );
+        throw new AdminRefusal('not-allowed', 'approvals.tooLargeToReview');
       const exactly = await keyedDigest(action.exactly);
       return withApproval(deps, { ...action, exactly }, by, run);
     },
@@ -70,24 +67,16 @@ export function guardService(deps: ServiceDeps) {
         .open(deps.nowMs())
         .filter(({ facts, decision }) => (asApprover ? decision?.by : facts.by) === actor);
       const candidates = own.map((approval) => ({ id: approval.facts.approvalId, recipients: [] }));
-      const resolved = resolveShortId(id, candidates, 'You have no open request with this ID.');
+      const resolved = resolveShortId(id, candidates, 'approvals.noOwnRequest');
       const { status, facts, reason } = own.find((item) => item.facts.approvalId === resolved.id)!;
-      if (status !== 'approved')
-        throw new AdminRefusal('needs-consent', 'Another operator has to approve this request first.');
-      if (!facts.call)
-        throw new AdminRefusal(
-          'not-allowed',
-          'This request cannot be applied from here. Repeat the original action.',
-        );
+      if (status !== 'approved') throw new AdminRefusal('needs-consent', 'approvals.notApprovedYet');
+      if (!facts.call) throw new AdminRefusal('not-allowed', 'approvals.repeatAction');
       if (
         asApprover &&
         MAY_CONCERN_ONE_GATEWAY.includes(facts.act) &&
         deps.models.gateways.members.length > 0
       )
-        throw new AdminRefusal(
-          'not-allowed',
-          'The requester must apply it, because it may concern only the gateway on which it was requested.',
-        );
+        throw new AdminRefusal('not-allowed', 'approvals.requesterMustApply');
       const input = JSON.parse(facts.call.input) as object;
       return {
         procedure: facts.call.procedure,

@@ -78,15 +78,9 @@ export async function requestApproval(
   const { act, call, describeChange } = action;
   if (!approvals.isDemandedFor(act)) return null;
   if (by.actor.startsWith('token/') && accountableActor(by.actor) === 'cli')
-    throw new AdminRefusal(
-      'not-allowed',
-      'This action requires four-eyes approval. Use a token that an operator created.',
-    );
+    throw new AdminRefusal('not-allowed', 'approvals.needsOperatorToken');
   if (!accountableActor(by.actor).startsWith('operator/')) {
-    throw new AdminRefusal(
-      'needs-consent',
-      'This action requires four-eyes approval. Identify yourself with: --operator NAME --operator-password-file FILE',
-    );
+    throw new AdminRefusal('needs-consent', 'approvals.identifyYourself');
   }
   const digest = digestOf(action);
   const ownRequests = approvals
@@ -101,11 +95,9 @@ export async function requestApproval(
     await perform(deps, approvalDecider, approvalStream(approvalId), command, metaForStep(by, 'ask'));
   }
   const shortId = approvalId.slice(0, 8);
-  const orApply = call ? `, or run: sealgate approvals apply ${shortId}` : '';
-  throw new AdminRefusal(
-    'needs-consent',
-    `Another operator has to approve request ${shortId}. Then repeat the action${orApply}.`,
-  );
+  throw new AdminRefusal('needs-consent', call ? 'approvals.requestedApplicable' : 'approvals.requested', {
+    id: shortId,
+  });
 }
 
 function digestOf({ act, about, exactly }: GuardedAction): string {
@@ -134,25 +126,15 @@ export async function approvedReason(
   if (!demandedFor.includes(act) || ctx.caller?.actor === 'cli') return reason;
   const requester = accountableActor(ctx.caller?.actor ?? '');
   if (!requester.startsWith('operator/')) {
-    throw new AdminRefusal(
-      'not-allowed',
-      'This action requires four-eyes approval. Use a token that an operator created.',
-    );
+    throw new AdminRefusal('not-allowed', 'approvals.needsOperatorToken');
   }
-  if (!second)
-    throw new AdminRefusal('needs-consent', 'A second operator must enter their name and password here.');
+  if (!second) throw new AdminRefusal('needs-consent', 'approvals.secondOperatorNeeded');
   const approver = await ctx.signIn.secondPerson(second, ctx.address);
   if (!approver || approver.mustChange || approver.mustSetUpFactor) {
-    throw new AdminRefusal(
-      'not-allowed',
-      "The second operator's name, password or code is incorrect. Operators who use only passkeys or single sign-on cannot approve here; in that case, run sealgate cluster recover on the host.",
-    );
+    throw new AdminRefusal('not-allowed', 'approvals.secondOperatorWrong');
   }
   if (approver.actor === requester || !ctx.access.approvableWith(approver.procedures).includes(act)) {
-    throw new AdminRefusal(
-      'not-allowed',
-      'The approver must be a different operator who is also allowed to do this.',
-    );
+    throw new AdminRefusal('not-allowed', 'approvals.approverUnsuitable');
   }
   return `${reason} (agreed by ${approver.actor})`;
 }

@@ -42,7 +42,7 @@ export async function bind(
 ): Promise<void> {
   const other = identity && linkedOperator(deps, identity);
   if (other !== null && other !== id) {
-    throw new AdminRefusal('already-known', `This identity is already linked to the operator ${other}.`);
+    throw new AdminRefusal('already-known', 'operators.identityLinked', { operator: other });
   }
   await record(deps, credentialsDecider, credentialsStream(id), { type: 'Bind', identity, at: by.atMs }, by);
 }

@@ -18,10 +18,7 @@ const BREAK_GLASS_ID = 'break-glass';
 export async function makeBreakGlass(deps: SessionDeps, operators: OperatorsService, by: Actor) {
   const existing = await operators.credential(BREAK_GLASS_ID);
   if (existing !== null && deps.models.signIn.settings.breakGlass !== BREAK_GLASS_ID && existing.enabled) {
-    throw new AdminRefusal(
-      'already-known',
-      `A regular operator is named ${BREAK_GLASS_ID}. Disable that operator first.`,
-    );
+    throw new AdminRefusal('already-known', 'operators.breakGlassNameTaken', { operator: BREAK_GLASS_ID });
   }
   // A request ID can be used only once, for one stream.
   const step = (name: string): Actor => ({ ...by, requestId: `${by.requestId}/${name}` });
@@ -56,7 +53,7 @@ export function breakGlassUses(deps: SessionDeps): SessionRow[] {
 
 export async function acknowledge(deps: SessionDeps, sessionIds: readonly string[] | undefined, by: Actor) {
   if (by.actor === `operator/${deps.models.signIn.settings.breakGlass}`) {
-    throw new AdminRefusal('not-allowed', 'Another operator has to acknowledge the use of this account.');
+    throw new AdminRefusal('not-allowed', 'operators.acknowledgeByOther');
   }
   const uses = breakGlassUses(deps).filter(({ id }) => sessionIds?.includes(id) ?? true);
   const command = { type: 'AcknowledgeBreakGlass', sessions: uses.map(({ id }) => id), at: by.atMs } as const;

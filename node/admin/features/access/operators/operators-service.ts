@@ -63,10 +63,10 @@ export function operatorsService(deps: ServiceDeps) {
   const requireKnownRoles = (names: readonly string[] = []): void => {
     const unknown = names.find((name) => !roles.all.has(name));
     if (unknown === undefined) return;
-    throw new AdminRefusal(
-      'unknown',
-      `Unknown role ${unknown}. Available roles: ${[...ROLES, ...roles.all.keys()].join(', ')}.`,
-    );
+    throw new AdminRefusal('unknown', 'operators.unknownRole', {
+      role: unknown,
+      roles: [...ROLES, ...roles.all.keys()],
+    });
   };
   const otherAdministrators = (id: string): number =>
     [...operators.all()].filter(

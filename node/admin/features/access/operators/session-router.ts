@@ -4,6 +4,7 @@ import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
+import { type PlainTextCode, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { actorOf, change, read, router } from '#node/admin/server/api/trpc.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import { timeZoneOf } from '#node/platform/config/time-zone.ts';
@@ -31,8 +32,8 @@ async function replaceToken(ctx: AdminContext, token: string | null): Promise<vo
   ctx.setToken(token);
 }
 
-const unprocessable = (message: string): TRPCError =>
-  new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
+const unprocessable = (text: PlainTextCode): TRPCError =>
+  new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message: refusalText(text).message });
 
 export const sessionRouter = router({
   current: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(
@@ -147,7 +148,7 @@ export const sessionRouter = router({
     .input(z.strictObject({ id: z.string().max(64) }))
     .mutation(({ ctx, input: { id } }) => {
       if (sessionOf(ctx.signIn.deps, id)?.operator !== ownSession(ctx).operator) {
-        throw new AdminRefusal('unknown', 'You have no such session.');
+        throw new AdminRefusal('unknown', 'signIn.noOwnSession');
       }
       return endSession(ctx.signIn.deps, id, actorOf(ctx, ''));
     }),
@@ -164,18 +165,14 @@ export const sessionRouter = router({
         by.actor === `operator/${self}`
           ? await signIn.authenticator.password(self, input.current, address)
           : null;
-      if (passwordCheck?.kind !== 'proven') throw unprocessable('the current password is incorrect');
-      if (passwordCheck.method === 'break-glass')
-        throw unprocessable("the gateway generates this account's password");
+      if (passwordCheck?.kind !== 'proven') throw unprocessable('signIn.wrongCurrentPassword');
+      if (passwordCheck.method === 'break-glass') throw unprocessable('signIn.generatedPassword');
       // Whoever set or saw the current password would still know it. Normalised as for hashing (password.ts).
       if (input.next.normalize('NFC') === input.current.normalize('NFC')) {
-        throw unprocessable('the new password must differ from the current one');
+        throw unprocessable('signIn.samePassword');
       }
       if (await isGuessable(input.next, [self, passwordCheck.account.name, 'sealgate'], GUESSES_MIN)) {
-        throw new AdminRefusal(
-          'guessable',
-          'This password is too easy to guess. Use several unrelated words.',
-        );
+        throw new AdminRefusal('guessable', 'signIn.guessablePassword');
       }
       const passwordHash = await hashPassword(input.next);
       await ctx.services.operators.setPassword({ id: self, passwordHash, mustChange: false }, by);

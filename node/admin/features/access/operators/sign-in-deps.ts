@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { policyInForce, type SignInPolicy } from '#domain/admin/operators/sign-in-settings.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
+import { type DeciderRefusal, refusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -81,7 +81,7 @@ export async function attempt<C, E extends { readonly type: string }, S, R exten
 }
 
 /** Like `attempt`, but also rejects if the decider refuses. Returns the events. */
-export async function record<C, E extends { readonly type: string }, S, R extends string>(
+export async function record<C, E extends { readonly type: string }, S, R extends DeciderRefusal>(
   deps: SignInDeps,
   decider: Decider<C, E, S, R>,
   stream: string,

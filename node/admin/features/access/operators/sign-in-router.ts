@@ -3,8 +3,10 @@
 import { z } from 'zod';
 import { SESSION_GRACE_HOURS } from '#domain/admin/operators/provider-grant.ts';
 import { isRole } from '#domain/admin/operators/role.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
+import { limitMessage } from '#node/admin/server/api/invalid-field.ts';
 import { actorOf, change, forwardTo, line, read, reason, router } from '#node/admin/server/api/trpc.ts';
 import { trustedAuthorities } from '#node/admin/server/api/trusted-authorities.ts';
 import { isLoopbackUrl } from './oidc-client.ts';
@@ -19,16 +21,19 @@ const callsPerMinute = z
   .int()
   .min(0)
   .max(1_000_000)
-  .refine((calls) => calls === 0 || calls >= CALLS_PER_MINUTE_MIN, `0, or at least ${CALLS_PER_MINUTE_MIN}`);
+  .refine(
+    (calls) => calls === 0 || calls >= CALLS_PER_MINUTE_MIN,
+    limitMessage('zeroOrAtLeast', CALLS_PER_MINUTE_MIN),
+  );
 
 const id = line(64).min(1);
 const issuer = line(300).refine((text) => {
   const url = URL.parse(text);
   return url !== null && (url.protocol === 'https:' || (url.protocol === 'http:' && isLoopbackUrl(url)));
-}, 'a URL that begins with https://');
+}, FIELD_MESSAGES.beginsWithHttps);
 
 const GRACE_HOURS_MAX = 30 * 24;
-const claimValueList = z.array(line(200).min(1).regex(/^\S+$/, 'a value without spaces')).max(20);
+const claimValueList = z.array(line(200).min(1).regex(/^\S+$/, FIELD_MESSAGES.noSpaces)).max(20);
 
 const provider = z
   .strictObject({
@@ -52,7 +57,7 @@ const provider = z
   })
   .refine(({ rolesClaim, roles }) => (rolesClaim === '') === (roles.length === 0), {
     path: ['roles'],
-    message: 'specify both a claim and its role mapping, or neither',
+    message: FIELD_MESSAGES.claimAndRoles,
   });
 
 export const signInRouter = router({
@@ -96,7 +101,7 @@ export const signInRouter = router({
     .mutation(async ({ ctx, input: { reason: why, ...settings } }) => {
       const known = (await ctx.services.roles.list()).map(({ name }) => name);
       const unknown = settings.roles.find(({ role }) => !isRole(role) && !known.includes(role));
-      if (unknown) throw new AdminRefusal('unknown', `There is no role ${unknown.role}.`);
+      if (unknown) throw new AdminRefusal('unknown', 'operators.noRole', { role: unknown.role });
       await ctx.services.signIn.setProvider(settings, actorOf(ctx, why));
     }),
 

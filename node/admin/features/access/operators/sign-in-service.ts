@@ -83,13 +83,12 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
       // Never send one provider's secret to another.
       const existingSecret = before?.issuer === settings.issuer ? before.secret : null;
       const secret = newSecret === undefined ? existingSecret : await sealSecret(deps, newSecret);
-      if (secret === null)
-        throw new AdminRefusal('not-allowed', 'Enter the client secret for this provider.');
+      if (secret === null) throw new AdminRefusal('not-allowed', 'signIn.clientSecretMissing');
       // A first provider gets account checks, unless recording them would prevent a downgrade.
       const current = requirementsOf(before ?? { checkAccounts: signIn.takesChecks });
       const provider = { ...settings, ...requirementsOf(settings, current), secret };
       await discover(deps, provider).catch((error: unknown) => {
-        throw new AdminRefusal('not-allowed', `The provider cannot be used: ${problemOf(error)}`);
+        throw new AdminRefusal('not-allowed', 'signIn.providerUnusable', { detail: problemOf(error) });
       });
       await perform({ type: 'SetProvider', provider, at: by.atMs }, by);
     },
@@ -97,23 +96,20 @@ export function signInService(deps: SessionDeps, operators: OperatorsService) {
     /** A null subject returns the operator to password sign-in. */
     async bind({ id, subject }: { id: string; subject: string | null }, by: Actor) {
       const { provider, breakGlass } = signIn.settings;
-      if ((await operators.credential(id)) === null)
-        throw new AdminRefusal('unknown', 'There is no such operator.');
+      if ((await operators.credential(id)) === null) throw new AdminRefusal('unknown', 'operators.notFound');
       if (subject === null) return bind(deps, id, null, by);
-      if (provider === null) throw new AdminRefusal('not-allowed', 'Configure the identity provider first.');
-      if (id === breakGlass)
-        throw new AdminRefusal('not-allowed', 'This account must work without the provider.');
+      if (provider === null) throw new AdminRefusal('not-allowed', 'signIn.noProvider');
+      if (id === breakGlass) throw new AdminRefusal('not-allowed', 'signIn.mustWorkWithoutProvider');
       await bind(deps, id, { issuer: provider.issuer, subject }, by);
     },
     async removeFactor({ id, factor }: { id: string; factor: string }, by: Actor) {
-      if ((await operators.credential(id)) === null)
-        throw new AdminRefusal('unknown', 'There is no such operator.');
+      if ((await operators.credential(id)) === null) throw new AdminRefusal('unknown', 'operators.notFound');
       const command = { type: 'RemoveFactor', factor, keeps: null, at: by.atMs } as const;
       await record(deps, credentialsDecider, credentialsStream(id), command, by);
     },
     sessions: () => openSessions(deps, operators),
     async endSession(id: string, by: Actor): Promise<{ isEverywhere: boolean }> {
-      if (sessionOf(deps, id) === null) throw new AdminRefusal('unknown', 'There is no such session.');
+      if (sessionOf(deps, id) === null) throw new AdminRefusal('unknown', 'signIn.noSession');
       return endSession(deps, id, by);
     },
     /** Creates the account, or resets its password. */

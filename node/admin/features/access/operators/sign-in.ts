@@ -14,6 +14,7 @@ import type { AccessRules } from '#node/admin/server/api/access-rules.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { waitForCluster } from '#node/admin/server/api/cluster-sync.ts';
 import type { AdminContext, Caller } from '#node/admin/server/api/context.ts';
+import { type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   type Authenticated,
   type AuthenticationFailure,
@@ -60,15 +61,17 @@ interface CommandCode {
 }
 
 /** A TRPCError, because the command line is authenticated before any middleware could convert the refusal. */
-const notAllowed = (message: string): TRPCError =>
-  new TRPCError({ code: 'PRECONDITION_FAILED', message, cause: new AdminRefusal('not-allowed', message) });
+const notAllowed = (text: RefusalText): TRPCError =>
+  new TRPCError({
+    code: 'PRECONDITION_FAILED',
+    message: text.message,
+    cause: new AdminRefusal('not-allowed', text),
+  });
 
 /** For callers without a sign-in form. Throws if the operator has to wait for another code. */
 function isAccepted(result: Authenticated | AuthenticationFailure): result is Authenticated {
   if (result.kind !== 'next-code') return result.kind === 'proven';
-  throw notAllowed(
-    `This code is reserved for a gateway that is unreachable. Wait ${Math.ceil(result.waitMs / 1000)} s, then enter the code that the app shows.`,
-  );
+  throw notAllowed(refusalText('signIn.codeReserved', { seconds: Math.ceil(result.waitMs / 1000) }));
 }
 
 export class SignIn {
@@ -188,7 +191,7 @@ export class SignIn {
     // The break-glass account is only for the admin UI, where its use is recorded. It is not needed on the host.
     if (first.kind !== 'proven' || first.method !== 'password') return null;
     if (this.authenticator.hasExpiredPassword(first.account, address))
-      throw notAllowed(`This initial password has expired. Run: sealgate operators reset-password ${name}`);
+      throw notAllowed(refusalText('signIn.initialPasswordExpired', { operator: name }));
     const factors = this.deps.models.signIn.credentialsOf(name);
     if (hasFactor(factors)) {
       if (commandCode === null) return null;
@@ -246,6 +249,6 @@ declare module '#node/admin/server/api/context.ts' {
 export function ownSession({ caller, signIn }: AdminContext): Session & { readonly id: string } {
   const id = caller?.session?.id ?? '';
   const session = sessionOf(signIn.deps, id);
-  if (session === null) throw new AdminRefusal('not-allowed', 'This requires signing in to the admin UI.');
+  if (session === null) throw new AdminRefusal('not-allowed', 'signIn.needsSession');
   return { ...session, id };
 }

@@ -33,13 +33,9 @@ export const pageOrigin = z
 
 function beginFactorChange(ctx: AdminContext) {
   const { id, operator, method, openedAt, needsLocalFactor } = ownSession(ctx);
-  if (method === 'break-glass')
-    throw new AdminRefusal(
-      'not-allowed',
-      'This account does not use two-factor authentication on this gateway.',
-    );
+  if (method === 'break-glass') throw new AdminRefusal('not-allowed', 'signIn.noTwoFactor');
   // Otherwise whoever issued the initial password could register a passkey of their own.
-  if (ctx.caller?.mustChange) throw new AdminRefusal('not-allowed', 'Set your own password first.');
+  if (ctx.caller?.mustChange) throw new AdminRefusal('not-allowed', 'signIn.setPasswordFirst');
   const { deps } = ctx.signIn;
   // If the provider cannot re-authenticate, a recent sign-in is the only evidence there can be for the first factor.
   const isFirstFactor = needsLocalFactor && !hasFactor(deps.models.signIn.credentialsOf(operator));
@@ -62,7 +58,7 @@ function beginFactorChange(ctx: AdminContext) {
   };
 }
 
-const setupExpired = (): AdminRefusal => new AdminRefusal('expired', 'The setup has timed out. Start again.');
+const setupExpired = (): AdminRefusal => new AdminRefusal('expired', 'signIn.setupTimedOut');
 
 const changeWithRecoveryCodes = change({
   access: 'signed-in',
@@ -97,10 +93,7 @@ export const twoFactorProcedures = {
       if (started?.operator !== operator) throw setupExpired();
       const step = totpStepOf(started.secret, input.code, 0, at);
       if (step === null) {
-        throw new AdminRefusal(
-          'wrong-code',
-          'The code is incorrect. Check the clock on your phone and try the next code.',
-        );
+        throw new AdminRefusal('wrong-code', 'signIn.wrongCode');
       }
       const secret = await sealSecret(deps, started.secret);
       return withCodes((digests) => ({ type: 'AddApp', secret, step, digests, keeps, at }));
@@ -114,12 +107,12 @@ export const twoFactorProcedures = {
       if ((await openTicket(deps, 'challenge', challenge)) === null) throw setupExpired();
       const created = newPasskey(response, challenge, relyingPartyOf(page), at);
       if (created === null || created.id === 'app' || created.id === 'all') {
-        throw new AdminRefusal('malformed', 'This passkey was not created for this site.');
+        throw new AdminRefusal('malformed', 'signIn.foreignPasskey');
       }
       // Web Authentication §7.1: reject a credential ID that is already registered.
       const { signIn } = deps.models;
       if (signIn.findOperator(({ passkeys }) => passkeys.some(({ id }) => id === created.id)) !== null) {
-        throw new AdminRefusal('already-known', 'This passkey is already registered.');
+        throw new AdminRefusal('already-known', 'signIn.passkeyKnown');
       }
       const passkey = { id: created.id, publicKey: created.publicKey, name, origin: page };
       return withCodes((digests) => ({ type: 'AddPasskey', passkey, digests, keeps, at }));

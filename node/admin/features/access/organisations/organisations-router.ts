@@ -1,5 +1,7 @@
 /** Procedures for the organisations that share this cluster. */
+
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import {
   change,
@@ -47,7 +49,7 @@ export const organisationsRouter = router({
       z.strictObject({
         list: line(60)
           .min(1)
-          .regex(/^[^/]*$/, 'a name without a slash'),
+          .regex(/^[^/]*$/, FIELD_MESSAGES.nameWithoutSlash),
         organisation: organisationName.nullable(),
         reason,
       }),

@@ -81,10 +81,7 @@ export function organisationsService(deps: ServiceDeps) {
       const { domains, operators: members } = rowOf(knownOrganisation(deps.models, name));
       const remaining = [...domains, ...members];
       if (remaining.length > 0)
-        throw new AdminRefusal(
-          'not-allowed',
-          `The organisation still has ${remaining.join(', ')}. Move them to another organisation first.`,
-        );
+        throw new AdminRefusal('not-allowed', 'organisations.notEmpty', { remaining });
       await perform(deps, organisationDecider, organisationStream(name), { type: 'RemoveOrganisation' }, by);
     },
     /** So that its rules get a warning for a group that only other organisations' lists have. */
@@ -92,10 +89,7 @@ export function organisationsService(deps: ServiceDeps) {
       scopedDirectoryNames(deps.models, scopeOf(deps.models, name), false),
     async isolate({ name }: { name: string }, by: Actor) {
       if (knownOrganisation(deps.models, name) === FIRST_ORGANISATION)
-        throw new AdminRefusal(
-          'not-allowed',
-          'Isolate the other organisations. That isolates the default one from them.',
-        );
+        throw new AdminRefusal('not-allowed', 'organisations.isolateOthers');
       await perform(deps, organisationDecider, organisationStream(name), { type: 'IsolateOrganisation' }, by);
     },
     /** The list need not exist yet, which the response says. */

@@ -2,6 +2,7 @@
 
 import { addressOf, domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { PlainTextCode } from '#node/admin/server/api/refusal-text.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 
 export interface Scope {
@@ -33,4 +34,4 @@ export function scopeOf(models: UserModels, organisation: string, today: UserMod
 }
 
 /** Another organisation's data is reported as not found, so that responses do not reveal whether it exists. */
-export const notFound = (what: string): AdminRefusal => new AdminRefusal('unknown', what);
+export const notFound = (text: PlainTextCode): AdminRefusal => new AdminRefusal('unknown', text);

@@ -118,7 +118,6 @@ function visibleParts(parts: MailParts, scope: Scope): MailParts | null {
   };
 }
 
-const NOT_QUARANTINED = 'This message is not in quarantine.';
 const ROWS_MAX = 500;
 const NO_FILTERS = {
   search: '',
@@ -142,11 +141,11 @@ export function scopedQueue(queue: QueueService, { organisation }: Scope): Scope
   const resolveHoldId = async (input: string): Promise<string> => {
     const { rows } = await heldEverywhere({ ...NO_FILTERS, search: input });
     const [item, another] = rows.filter(({ holdId }) => holdId.startsWith(input));
-    if (!item || another) throw notFound(NOT_QUARANTINED);
+    if (!item || another) throw notFound('quarantine.notFound');
     return item.holdId;
   };
   const held = (act: string): HeldAct => {
-    if (act === 'retry' || act === 'stop' || act === 'remove') throw notFound(NOT_QUARANTINED);
+    if (act === 'retry' || act === 'stop' || act === 'remove') throw notFound('quarantine.notFound');
     return act as HeldAct;
   };
   return {

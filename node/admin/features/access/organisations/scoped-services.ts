@@ -71,8 +71,7 @@ export function scopedServices(
       ediscovery: {
         ...services.ediscovery,
         async begin(request, by) {
-          if (!request.custodians.every(scope.hasTyped))
-            throw notFound('There is no user with this address.');
+          if (!request.custodians.every(scope.hasTyped)) throw notFound('users.notFound');
           return services.ediscovery.begin(request, by);
         },
       },
@@ -132,7 +131,7 @@ function concernsOrganisation(
 /** Pins a request to the organisation. */
 function pinnedTo<R extends RuleSetOwner>({ organisation }: Scope, request: R) {
   if (request.organisation !== undefined && request.organisation !== organisation)
-    throw notFound('There is no organisation with this name.');
+    throw notFound('organisations.notFound');
   return { ...request, organisation };
 }
 
@@ -171,7 +170,7 @@ function scopedCertificates(certificates: CertificatesService, scope: Scope): Sc
     return found && isInScope(found) ? found : null;
   };
   const requireInScope = async (id: string): Promise<void> => {
-    if ((await get(id)) === null) throw notFound('There is no such certificate or key.');
+    if ((await get(id)) === null) throw notFound('certificates.notFound');
   };
   return {
     get,
@@ -193,7 +192,7 @@ function scopedCertificates(certificates: CertificatesService, scope: Scope): Sc
       await certificates.renewKey(request, by);
     },
     async createKeys(request, by) {
-      if (!scope.hasTyped(request.address)) throw notFound('There is no user with this address.');
+      if (!scope.hasTyped(request.address)) throw notFound('users.notFound');
       return certificates.createKeys(request, by);
     },
   };

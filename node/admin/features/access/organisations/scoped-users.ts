@@ -14,11 +14,9 @@ import { AdminRefusal, type PageRequest } from '#node/admin/server/api/admin-req
 import { paginate } from '#node/admin/server/api/service-deps.ts';
 import { notFound, type Scope } from './scope.ts';
 
-const NO_SUCH_USER = 'There is no user with this address.';
-
 export function scopedDelegates(delegates: DelegatesService, scope: Scope): DelegatesService {
   const requireInScope = (...addresses: string[]): void => {
-    if (!addresses.every(scope.hasTyped)) throw notFound(NO_SUCH_USER);
+    if (!addresses.every(scope.hasTyped)) throw notFound('users.notFound');
   };
   return {
     list: async () => (await delegates.list()).filter(({ address }) => scope.has(address)),
@@ -36,9 +34,6 @@ export function scopedDelegates(delegates: DelegatesService, scope: Scope): Dele
     },
   };
 }
-
-const NO_SUCH_DOMAIN = 'This is not one of your mail domains.';
-const NO_PAIR = 'There is no password for this pair.';
 
 /** Requests all rows, so that they can be filtered before pagination. */
 export const unpaged = <R extends PageRequest>(request: R): R => ({
@@ -63,11 +58,11 @@ type ScopedUsers = Pick<
 
 export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
   const requireDomainInScope = (name: string): void => {
-    if (!scope.hasDomain(name)) throw notFound(NO_SUCH_DOMAIN);
+    if (!scope.hasDomain(name)) throw notFound('domains.notFound');
   };
   const requireEnrollable = (address: string): void => {
     if (!scope.hasTyped(address))
-      throw new AdminRefusal('not-allowed', `${address}: this address is not in any of your mail domains.`);
+      throw new AdminRefusal('not-allowed', 'organisations.addressOutside', { address });
   };
   return {
     async list(request) {
@@ -77,7 +72,7 @@ export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
     },
     search: (request) => users.search({ ...request, isInScope: (address) => scope.has(address) }),
     async get(request) {
-      if (!scope.hasTyped(request.address)) throw notFound(NO_SUCH_USER);
+      if (!scope.hasTyped(request.address)) throw notFound('users.notFound');
       return users.get(request);
     },
     async locate(request) {
@@ -89,7 +84,7 @@ export function scopedUsers(users: UsersService, scope: Scope): ScopedUsers {
       await users.enroll(request, by);
     },
     async withdraw(request, by) {
-      if (!scope.hasTyped(request.address)) throw notFound(NO_SUCH_USER);
+      if (!scope.hasTyped(request.address)) throw notFound('users.notFound');
       await users.withdraw(request, by);
     },
     domains: async () => (await users.domains()).filter((row) => scope.has(`x@${row.domain}`)),
@@ -117,10 +112,10 @@ type ScopedPdf = Pick<
 export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
   const isInScope = ({ sender }: PairAddresses): boolean => !isAnySender(sender) && scope.hasTyped(sender);
   const requireInScope = (pair: PairAddresses): void => {
-    if (!isInScope(pair)) throw notFound(NO_PAIR);
+    if (!isInScope(pair)) throw notFound('pdf.noPairPassword');
   };
   const requireDomainInScope = (name: string): void => {
-    if (name === DEFAULT_TEMPLATE || !scope.hasDomain(name)) throw notFound(NO_SUCH_DOMAIN);
+    if (name === DEFAULT_TEMPLATE || !scope.hasDomain(name)) throw notFound('domains.notFound');
   };
   return {
     async pairs(request) {
@@ -151,10 +146,7 @@ export function scopedPdf(pdf: PdfService, scope: Scope): ScopedPdf {
       const urls = { webmailUrl: saved?.webmailUrl ?? null, portalUrl: saved?.portalUrl ?? null };
       const template = { ...urls, ...request.template };
       if (template.webmailUrl !== urls.webmailUrl || template.portalUrl !== urls.portalUrl)
-        throw new AdminRefusal(
-          'not-allowed',
-          "Only an operator of the whole gateway can change a domain's URLs.",
-        );
+        throw new AdminRefusal('not-allowed', 'organisations.urlsNeedGatewayOperator');
       await pdf.setTemplate({ ...request, template }, by);
     },
     async removeTemplate(request, by) {
@@ -171,10 +163,7 @@ export function scopedImport(
 ): Pick<DirectoryService, 'preview' | 'import'> {
   function scoped<R extends { readonly forRules?: boolean }>(request: R) {
     if (request.forRules !== false)
-      throw new AdminRefusal(
-        'not-allowed',
-        'Only an operator of the whole gateway can import data for rules.',
-      );
+      throw new AdminRefusal('not-allowed', 'organisations.importNeedsGatewayOperator');
     return { ...request, isInScope: scope.has };
   }
   return {

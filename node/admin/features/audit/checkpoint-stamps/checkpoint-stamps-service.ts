@@ -31,7 +31,7 @@ export function checkpointStampsService(deps: ServiceDeps) {
     /** Fails if no time stamp server is configured. */
     async choose({ everyMinutes }: { everyMinutes: number | null }, by: Actor) {
       if (everyMinutes !== null && timeStamps.servers.length === 0)
-        throw new AdminRefusal('not-allowed', 'There is no time stamp server. Add one first.');
+        throw new AdminRefusal('not-allowed', 'audit.noTimeStampServer');
       await recordSetting(deps, stampIntervalSetting, everyMinutes, by);
     },
   };

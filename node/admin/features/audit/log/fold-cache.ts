@@ -83,11 +83,10 @@ export class FoldCache<T> {
 
   #begin(key: string, fold: FoldTask<T>): Entry<T> {
     if ([...this.#entries.values()].filter(({ folded }) => !folded).length >= WAITING_MAX)
-      throw new AdminRefusal('unavailable', 'Too many past views are loading. Try again in a minute.');
+      throw new AdminRefusal('unavailable', 'audit.tooManyPastViews');
     const onProgress = (progress: Progress): void => {
       const isAbandoned = entry.users === 0 && performance.now() - entry.usedAt > ABANDONED_MS;
-      if (this.#isStopped || isAbandoned)
-        throw new AdminRefusal('unavailable', 'Reading the event log was cancelled.');
+      if (this.#isStopped || isAbandoned) throw new AdminRefusal('unavailable', 'audit.readingCancelled');
       entry.progress = progress;
     };
     const ready = this.#lock.run(async () => {

@@ -47,7 +47,7 @@ function logUntil(ledger: LedgerPort, end: bigint): Pick<LedgerPort, 'read' | 'r
     readStream: async (stream) => (await ledger.readStream(stream)).filter(({ position }) => position <= end),
     async head() {
       const [last] = await ledger.read(end, 1);
-      if (!last) throw new AdminRefusal('unknown', `The event log has no position ${end}.`);
+      if (!last) throw new AdminRefusal('unknown', 'audit.noPosition', { position: String(end) });
       return { position: last.position, hash: last.hash, generation: last.generation };
     },
   };

@@ -218,7 +218,7 @@ async function withRefusals<T>(run: () => Promise<T>): Promise<T> {
     return await run();
   } catch (error) {
     if (error instanceof MomentError)
-      throw new AdminRefusal('no-such-moment', `Invalid point in time: ${error.message}.`);
+      throw new AdminRefusal('no-such-moment', 'audit.invalidMoment', { detail: error.message });
     throw toRefusal(error as Error);
   }
 }

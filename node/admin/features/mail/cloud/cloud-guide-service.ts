@@ -72,13 +72,9 @@ export function cloudGuideService(deps: GuideDeps) {
     const server = requireCloudServer(models, name);
     const { kind, tenantId, domains, setup } = server.settings;
     if (kind !== 'exchange-online' || tenantId === null)
-      throw new AdminRefusal('not-allowed', 'This is not Exchange Online.');
+      throw new AdminRefusal('not-allowed', 'cloud.notExchangeOnline');
     const certificateName = certificateNameOf(server);
-    if (certificateName === null)
-      throw new AdminRefusal(
-        'not-allowed',
-        'First set the certificate that the gateway presents to the tenant.',
-      );
+    if (certificateName === null) throw new AdminRefusal('not-allowed', 'cloud.certificateFirst');
     const gatewayHosts = await hostsOf(server);
     return {
       name,
@@ -119,10 +115,7 @@ export function cloudGuideService(deps: GuideDeps) {
       const { kind, domain } = request;
       const hosts = defaultHosts(kind, domainOf(domain));
       if (hosts !== null) return hosts;
-      throw new AdminRefusal(
-        'malformed',
-        `Microsoft's host for ${domain} cannot be derived. Enter the MX value from admin.microsoft.com, Settings, Domains (--host).`,
-      );
+      throw new AdminRefusal('malformed', 'cloud.hostUnknown', { domain });
     },
     /** For Exchange Online. Contains the secret words. */
     async script({ name, what }: { name: string; what: ScriptKind }): Promise<CloudScript> {
@@ -134,7 +127,7 @@ export function cloudGuideService(deps: GuideDeps) {
     async googleSteps({ name }: { name: string }): Promise<readonly GoogleStep[]> {
       const server = requireCloudServer(models, name);
       const { kind, setup, wayOut } = server.settings;
-      if (kind !== 'google-workspace') throw new AdminRefusal('not-allowed', 'This is not Google Workspace.');
+      if (kind !== 'google-workspace') throw new AdminRefusal('not-allowed', 'cloud.notGoogleWorkspace');
       const { mx, onlyFromGateway } = setup;
       const gatewayHosts = await hostsOf(server);
       const words = await cloud.words({ name });

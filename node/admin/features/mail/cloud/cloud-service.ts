@@ -53,10 +53,7 @@ function readIdentity(pem: string): TlsIdentityFile {
       notAfterMs: leaf.validToDate.getTime(),
     };
   } catch {
-    throw new AdminRefusal(
-      'malformed',
-      'The file must contain a certificate and its unencrypted private key in PEM format.',
-    );
+    throw new AdminRefusal('malformed', 'input.certificateAndKey');
   }
 }
 
@@ -105,7 +102,7 @@ export function cloudService(deps: ServiceDeps, queryGateways: QueryGateways) {
       return { ...settings, user: { ...user, password: await sealSecret(user.password) } };
     if (before?.user?.name === user.name && before.relayHost === relayHost)
       return { ...settings, user: before.user };
-    throw new AdminRefusal('not-allowed', "Enter this user's password as well.");
+    throw new AdminRefusal('not-allowed', 'input.passwordMissing');
   }
 
   const runCommand = async (name: string, command: Undated<CloudServerCommand>, by: Actor): Promise<void> => {

@@ -42,7 +42,7 @@ export interface BounceAnswer {
 
 export function requireCloudServer({ cloudServers }: ServiceDeps['models'], name: string): NamedCloudServer {
   const server = cloudServers.get(name);
-  if (!server) throw new AdminRefusal('unknown', 'There is no cloud mail server with this name.');
+  if (!server) throw new AdminRefusal('unknown', 'cloud.notFound');
   return server;
 }
 
@@ -55,12 +55,7 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
     const address = addressOf(input);
     const isPresent = domains.includes(address.slice(address.lastIndexOf('@') + 1));
     if (isPresent === (test === 'bounce-in')) return address;
-    throw new AdminRefusal(
-      'malformed',
-      isPresent
-        ? 'Enter an address outside your company.'
-        : 'Enter an address whose mailbox is in this cloud.',
-    );
+    throw new AdminRefusal('malformed', isPresent ? 'cloud.needsExternalAddress' : 'cloud.needsCloudAddress');
   }
 
   /** Waits until `send` has picked up recent changes to the route. */

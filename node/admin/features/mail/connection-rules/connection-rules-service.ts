@@ -289,11 +289,14 @@ export function connectionRulesService(deps: ServiceDeps) {
       const read = source === undefined ? { rules: models.connectionPolicy.rules } : parseRulesYaml(source);
       if ('problems' in read) {
         const [first] = read.problems;
-        throw new AdminRefusal('malformed', `Line ${first?.line ?? '?'}: ${first?.message ?? ''}`);
+        throw new AdminRefusal('malformed', 'listeners.invalidRule', {
+          line: first?.line ?? '?',
+          detail: first?.message ?? '',
+        });
       }
       const ruleFor = compileRules(read.rules, peersIn);
       const selected = listeners.filter(({ name }) => listener === undefined || name === listener);
-      if (selected.length === 0) throw new AdminRefusal('unknown', 'There is no listener with this name.');
+      if (selected.length === 0) throw new AdminRefusal('unknown', 'listeners.notFound');
       const { dns = {} } = models.connectionPolicy.limits;
       return selected.map(({ name, zone, address, port, peers }) => {
         const endpoint = { localAddress: localAddress ?? address, localPort: localPort ?? port };

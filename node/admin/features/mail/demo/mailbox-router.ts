@@ -1,8 +1,10 @@
 /** Procedures for the mailbox that exists only in demo mode. */
+
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { change, read, router } from '#node/admin/server/api/trpc.ts';
 import type { MailboxService } from './mailbox-service.ts';
 import { SAMPLE_KINDS } from './sample-messages.ts';
@@ -12,7 +14,7 @@ const address = z.string().trim().min(1).max(320);
 
 function mailboxOf(ctx: AdminContext): MailboxService {
   if (ctx.services.mailbox) return ctx.services.mailbox;
-  throw new TRPCError({ code: 'NOT_FOUND', message: 'the mailbox exists only in demo mode' });
+  throw new TRPCError({ code: 'NOT_FOUND', message: refusalText('demo.demoModeOnly').message });
 }
 
 export const mailboxRouter = router({

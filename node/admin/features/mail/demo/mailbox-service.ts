@@ -7,6 +7,7 @@ import { parseMime } from '#domain/formats/mime/tree.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts';
@@ -77,7 +78,6 @@ interface ComposedMessage {
 }
 
 const DEMO_RECIPIENTS = [DEMO_PARTNER, DEMO_PARTNER_PGP];
-const GONE = 'There is no such message in the demo mailbox.';
 const SOURCE_CHARS_MAX = 200_000; // More than anyone reads in the UI.
 
 export type MailboxService = ReturnType<typeof mailboxService>;
@@ -86,13 +86,14 @@ export function mailboxService(deps: DemoDeps) {
   const ipc = ipcClient<MailboxPort>(deps.layout.mailboxSocket);
   const call: Call<MailboxPort> = (method, params) =>
     ipc.call(method, params).catch((error: Error & { code?: string }) => {
-      if (error.code === 'no-such-mail') throw new AdminRefusal('unknown', GONE);
-      if (error.code === 'not-answerable') throw new AdminRefusal('not-allowed', error.message);
-      throw new AdminRefusal('unavailable', 'The mailbox is not responding.');
+      if (error.code === 'no-such-mail') throw new AdminRefusal('unknown', 'demo.noMessage');
+      if (error.code === 'not-answerable') throw new AdminRefusal('not-allowed', quotedText(error));
+      throw new AdminRefusal('unavailable', 'demo.notResponding');
     });
   const list = (): Promise<readonly StoredMessage[]> => call('list', {});
   /** Accepts the beginning of an ID. */
-  const find = async (id: string): Promise<StoredMessage> => resolveShortId(id, await list(), GONE);
+  const find = async (id: string): Promise<StoredMessage> =>
+    resolveShortId(id, await list(), 'demo.noMessage');
   const rawOf = async ({ id }: StoredMessage): Promise<Uint8Array> => (await call('get', { id })).raw;
   return {
     async list(): Promise<readonly MailboxRow[]> {
@@ -100,7 +101,7 @@ export function mailboxService(deps: DemoDeps) {
     },
     async get(id: string): Promise<MailboxMail> {
       const messages = await list();
-      const mail = resolveShortId(id, messages, GONE);
+      const mail = resolveShortId(id, messages, 'demo.noMessage');
       const known = keysKnownToRecipient(deps, mail);
       const reading = await call('open', { id: mail.id, known });
       return {
@@ -120,7 +121,7 @@ export function mailboxService(deps: DemoDeps) {
       if (index === undefined)
         return { name: 'message.eml', type: 'message/rfc822', content: await rawOf(mail) };
       const file = await call('attachment', { id: mail.id, index });
-      if (!file) throw new AdminRefusal('unknown', 'The message has no such attachment.');
+      if (!file) throw new AdminRefusal('unknown', 'demo.noAttachment');
       return file;
     },
     /** Sends a message from the demo user to a sample recipient through the gateway. */

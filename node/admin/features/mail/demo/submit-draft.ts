@@ -77,7 +77,7 @@ export async function submitMessage(
   raw: Buffer,
 ): Promise<string> {
   const listener = settings.receive.listeners.find((candidate) => candidate.zone === zone);
-  if (!listener) throw new AdminRefusal('not-allowed', `There is no ${zone} listener.`);
+  if (!listener) throw new AdminRefusal('not-allowed', 'demo.noListener', { zone });
   const { default: SMTPConnection } = await import('nodemailer/lib/smtp-connection/index.js');
   const connection = new SMTPConnection({
     host: isWildcard(listener.address) ? '127.0.0.1' : listener.address,
@@ -96,17 +96,11 @@ export async function submitMessage(
       );
     });
   } catch (error) {
-    throw new AdminRefusal(
-      'not-allowed',
-      `The gateway did not accept the message: ${(error as Error).message}`,
-    );
+    throw new AdminRefusal('not-allowed', 'demo.notAccepted', { detail: (error as Error).message });
   } finally {
     connection.quit();
   }
   if (reply.rejected.length > 0)
-    throw new AdminRefusal(
-      'not-allowed',
-      `The gateway rejected ${reply.rejected.join(', ')}, and accepted the message for the other recipients.`,
-    );
+    throw new AdminRefusal('not-allowed', 'demo.partlyRejected', { recipients: reply.rejected });
   return /queued as (\S+)/.exec(reply.response)?.[1] ?? '';
 }

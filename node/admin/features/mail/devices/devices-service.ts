@@ -65,7 +65,7 @@ export function devicesService(deps: ServiceDeps) {
   };
   const requireDevice = (name: string) => {
     const device = models.devices.get(name);
-    if (!device) throw new AdminRefusal('unknown', 'There is no device with this name.');
+    if (!device) throw new AdminRefusal('unknown', 'devices.notFound');
     return device;
   };
   return {
@@ -111,7 +111,7 @@ export function devicesService(deps: ServiceDeps) {
       const label = requireDevice(name).name.replace(/[^a-z0-9]+/g, '-');
       const host = `${label.replace(/-$/, '')}.devices.${settings.hostname}`;
       const issued = await issueDeviceCertificate({ ledger, keys }, host, by).catch(throwRefusal);
-      if (!issued) throw new AdminRefusal('unavailable', 'The gateway does not have its own CA yet.');
+      if (!issued) throw new AdminRefusal('unavailable', 'devices.noCa');
       const { sha256, ...identity } = issued;
       const trust = { ...by, requestId: `${by.requestId} trust` };
       const certificate = { by: 'fingerprint', sha256 } as const;
@@ -143,10 +143,7 @@ export function devicesService(deps: ServiceDeps) {
 function validatePeerRanges(settings: DeviceSettings): DeviceSettings {
   const invalidRange = settings.peers.find((range) => !isRange(range));
   if (invalidRange === undefined) return settings;
-  throw new AdminRefusal(
-    'malformed',
-    `${invalidRange} is not an IP address or a range such as 192.0.2.0/24.`,
-  );
+  throw new AdminRefusal('malformed', 'input.invalidRange', { value: invalidRange });
 }
 
 /** In a file with several certificates, the first is the device's. */
@@ -157,6 +154,6 @@ function certificateIn(pem: string): X509Certificate {
   try {
     return new X509Certificate(pem);
   } catch {
-    throw new AdminRefusal('malformed', 'This is not a certificate (PEM).');
+    throw new AdminRefusal('malformed', 'input.notCertificate');
   }
 }

@@ -13,6 +13,7 @@ import {
 import { type MailChecks, mailChecksSetting } from '#domain/mail/dkim/mail-checks.ts';
 import { domainOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { joinTexts, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
   perform,
@@ -79,7 +80,7 @@ export function dkimService(deps: Deps) {
 
   const keysOf = (domain: string, name: string): DkimKeys => {
     const found = dkim.of(domain).find((item) => item.name === name);
-    if (!found) throw new AdminRefusal('unknown', 'There are no such DKIM keys.');
+    if (!found) throw new AdminRefusal('unknown', 'dkim.notFound');
     return found;
   };
 
@@ -132,11 +133,12 @@ export function dkimService(deps: Deps) {
         ? []
         : (await lookUpRecords(domain, keys)).filter(({ found }) => found !== 'ours');
       if (keys.status !== 'revoked' && unpublished.length > 0) {
-        const why = unpublished.map((item) => `${item.name}: ${RECORD_STATUS_TEXTS[item.found]}`).join('; ');
-        throw new AdminRefusal(
-          'not-allowed',
-          `The DNS records for these keys are not published yet. ${why}.`,
+        const problem = joinTexts(
+          unpublished.map(({ name, found }) =>
+            refusalText('general.named', { name, problem: refusalText(`dkim.record.${found}`) }),
+          ),
         );
+        throw new AdminRefusal('not-allowed', 'dkim.notPublished', { problem });
       }
       await perform(deps, dkimDecider, dkimStream(domain), { type: 'SignWithDkimKeys', name }, by);
     },
@@ -154,24 +156,12 @@ export function dkimService(deps: Deps) {
       if (domain !== null && people.domainOf(`x@${domain}`) === null) throw refusal('not-ours');
       const known = settings.receive.listeners.map(({ name }) => name);
       if (listeners !== 'all' && !listeners.every((name) => known.includes(name))) {
-        throw new AdminRefusal(
-          'unknown',
-          `There is no such listener. Available listeners: ${known.join(', ')}.`,
-        );
+        throw new AdminRefusal('unknown', 'listeners.unknown', { listeners: known });
       }
       await recordSetting(deps, mailChecksSetting, { listeners, seals, sealer: domain }, by);
     },
   };
 }
-
-const RECORD_STATUS_TEXTS: Readonly<Record<FoundRecord['found'], string>> = {
-  ours: 'there',
-  missing: 'no record found',
-  revoked: 'the record marks the key as revoked',
-  another: 'the record contains a different key',
-  several: 'multiple records found',
-  unknown: 'DNS is not responding',
-};
 
 /** Records the private keys and their DKIM use atomically. */
 async function generateDkimKeys(deps: Deps, domain: string, name: string, by: Actor): Promise<void> {

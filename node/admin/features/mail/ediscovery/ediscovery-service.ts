@@ -68,11 +68,7 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
   function jobOf(jobId: string, { actor }: Actor): Job {
     dropIdleJobs();
     const job = jobs.get(jobId);
-    if (job?.by.actor !== actor)
-      throw new AdminRefusal(
-        'unknown',
-        'This job has ended, or the gateway has restarted. Request a new approval.',
-      );
+    if (job?.by.actor !== actor) throw new AdminRefusal('unknown', 'ediscovery.jobEnded');
     job.usedAtMs = deps.nowMs();
     return job;
   }
@@ -115,10 +111,9 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
         const names = addressesOfUser(deps.models, custodian);
         const { decryptCertificates, decryptOpenPgp } = keysOf(names);
         if (decryptCertificates.length + decryptOpenPgp.length > 0) return names;
-        throw new AdminRefusal(
-          'unknown',
-          `The gateway has no ${domainKeys ? '' : 'personal '}key for ${custodian}.`,
-        );
+        throw new AdminRefusal('unknown', domainKeys ? 'ediscovery.noKey' : 'ediscovery.noPersonalKey', {
+          address: custodian,
+        });
       });
       const names = [...new Set(addresses)].sort();
       const input = inputDigest(digests);
@@ -161,7 +156,7 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
         job.uploaded.push(Buffer.from(base64, 'base64'));
         if (job.uploaded.reduce((sum, { length }) => sum + length, 0) > MESSAGE_BYTES_MAX) {
           job.uploaded.length = 0;
-          throw new AdminRefusal('malformed', 'The message is too large.');
+          throw new AdminRefusal('malformed', 'ediscovery.messageTooLarge');
         }
         if (continues) continue;
         const result = await decryptOne(job, Buffer.concat(job.uploaded.splice(0)));
@@ -188,7 +183,7 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
 
 function digestsIn(list: Buffer): Set<string> {
   if (list.length === 0 || list.length % DIGEST_BYTES !== 0)
-    throw new AdminRefusal('malformed', 'This is not a list of SHA-256 digests.');
+    throw new AdminRefusal('malformed', 'ediscovery.notDigests');
   const digests = new Set<string>();
   for (let at = 0; at < list.length; at += DIGEST_BYTES)
     digests.add(list.toString('hex', at, at + DIGEST_BYTES));

@@ -132,6 +132,6 @@ export const messagesRouter = router({
       const candidates = found.rows.filter(({ spoolId }) => spoolId.startsWith(entered));
       if (candidates.length === 0) return result;
       const all = candidates.map(({ spoolId: id, recipients }) => ({ id, recipients }));
-      return ctx.trace.get(resolveShortId(entered, all, '').id);
+      return ctx.trace.get(resolveShortId(entered, all, 'policy.noMessage').id);
     }),
 });

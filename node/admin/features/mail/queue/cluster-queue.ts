@@ -1,3 +1,12 @@
+/**
+ * The queue and quarantine of all gateways. Lists are merged, and each action runs on the gateway that has the message.
+ * A full ID that is known locally is handled without contacting the others. `held` means quarantined, and `silent`
+ * lists the gateways that did not respond.
+ *
+ * Errors: the AdminRefusal of the gateway that has the message, or `unavailable` if it does not respond in time. The
+ * action may then have run anyway; repeating it does not run it twice.
+ */
+
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import {
@@ -7,18 +16,13 @@ import {
   sendRequest,
 } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { resolveShortId } from '#node/admin/server/api/short-id.ts';
 import { PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { sumOf } from '#node/storage/queue/queue-command.ts';
-import {
-  isHeldAction,
-  type LocalQueue,
-  type LocalQueueList,
-  NOT_QUARANTINED,
-  NOT_QUEUED,
-} from './local-queue.ts';
+import { isHeldAction, type LocalQueue, type LocalQueueList, withSilentGateways } from './local-queue.ts';
 import type { NamedList } from './pagination.ts';
 import { filterHeldRows, mergeHeldLists } from './quarantined-messages.ts';
 import {
@@ -107,7 +111,7 @@ export function clusterQueue(
     const local = localQueue
       .candidates(where, input)
       .map((part): LocatedMessage => ({ ...part, node: null, gateway: '' }));
-    const notFoundText = where === 'held' ? NOT_QUARANTINED : NOT_QUEUED;
+    const notFoundText = refusalText(where === 'held' ? 'quarantine.notFound' : 'queue.notFound');
     if (gateways.isAlone || local.some(({ id }) => id === input))
       return resolveShortId(input, local, notFoundText);
     const responses = await gateways.ask((node) =>
@@ -119,8 +123,7 @@ export function clusterQueue(
         : [],
     );
     const silent = responses.filter(({ answer }) => answer === null).map(({ name }) => name);
-    const missing = silent.length > 0 ? ` No response from: ${silent.join(', ')}.` : '';
-    return resolveShortId(input, [...local, ...remote], notFoundText + missing);
+    return resolveShortId(input, [...local, ...remote], withSilentGateways(notFoundText, silent));
   }
 
   /** Sends a request to the gateway that has the message. */
@@ -131,12 +134,9 @@ export function clusterQueue(
     withinMs = PEER_ACTION_TIMEOUT_MS,
   ): Promise<Response> {
     const answer = await sendRequest(others, node ?? '', request, params, withinMs);
-    if (answer === null)
-      throw new AdminRefusal(
-        'unavailable',
-        `The message is on ${gateway}, which did not respond. Check in a moment whether the action took effect.`,
-      );
-    if (isRefusal(answer)) throw new AdminRefusal(answer.refused, `${gateway}: ${answer.message}`);
+    if (answer === null) throw new AdminRefusal('unavailable', 'queue.ownerNotResponding', { gateway });
+    if (isRefusal(answer))
+      throw new AdminRefusal(answer.refused, 'general.named', { name: gateway, problem: answer });
     return answer;
   }
 
@@ -152,7 +152,7 @@ export function clusterQueue(
   const act: QueueService['act'] = async ({ keepsQuarantine, ...request }, by) => {
     const located = await locate(isHeldAction(request.act) ? 'held' : 'queued', request.id);
     if (request.act === 'retry' && keepsQuarantine && (await isQuarantined(located)))
-      throw new AdminRefusal('not-allowed', 'This message is in quarantine. Release it from there instead.');
+      throw new AdminRefusal('not-allowed', 'queue.inQuarantine');
     const resolved = { ...request, id: located.id };
     if (located.node === null) return localQueue.act(resolved, by);
     const answer = await queryOwner(located, ACT_ON_MESSAGE, { request: resolved, by });

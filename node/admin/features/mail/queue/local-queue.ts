@@ -12,6 +12,7 @@ import type { LocalTraces } from '#node/admin/features/mail/messages/local-trace
 import type { HeldActRecord } from '#node/admin/features/mail/messages/trace-records.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { type PlainTextCode, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, type ServiceDeps, throwRefusal, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { matchShortId, resolveShortId } from '#node/admin/server/api/short-id.ts';
 import type { QuarantinePort } from '#node/mail/protect/quarantine/quarantine-port.ts';
@@ -53,9 +54,6 @@ import {
 import { releaseOutcome } from './release-outcome.ts';
 import { applyToSpooled, applyToSpooledDomain } from './spooled-commands.ts';
 import { type SpooledMessage, spooledMessages } from './spooled-messages.ts';
-
-export const NOT_QUEUED = 'This message is not in the queue.';
-export const NOT_QUARANTINED = 'This message is not in quarantine.';
 
 export interface LocalQueueList {
   readonly id: string;
@@ -100,32 +98,17 @@ const EVENTS = {
 /** For an undeliverable message, the queue commands that correspond to the quarantine actions. */
 const QUEUE_ACTION_FOR = { release: 'retry', sendBack: 'giveBack', drop: 'remove' } as const;
 
-const NO_RULE =
-  'This message has no rule or finding that can be skipped. Release it normally, to see what it is waiting for.';
-
-const OUTCOME_REFUSALS: Readonly<Record<Exclude<Outcome, 'done'>, [RefusalCode, string]>> = {
-  'too-late': ['conflict', 'Too late: the message has just left the queue. See its trace for the result.'],
-  'in-progress': [
-    'unavailable',
-    'A delivery attempt is in progress. The command is saved and applies unless that attempt succeeds.',
-  ],
-  pending: [
-    'unavailable',
-    'The send process has not responded. The command is saved and runs as soon as it does.',
-  ],
-  'no-sender': ['not-allowed', 'This message has no sender to bounce it to, or its sender wants no bounce.'],
-  unreadable: ['not-allowed', 'The file of this message is damaged, so it cannot be bounced.'],
-  saved: ['unavailable', 'The bounce is saved, and is sent as soon as mail is processed again.'],
-  busy: [
-    'conflict',
-    'The message is being processed at this moment. Check the queue and repeat the command.',
-  ],
-  'not-running': [
-    'unavailable',
-    'Mail processing is paused or failing, so this cannot be done now. See sealgate status.',
-  ],
-  mixed: ['not-allowed', 'The message also has recipients in other domains.'],
-  unread: ['unavailable', 'The recipients of the message are not known yet.'],
+const OUTCOME_REFUSALS: Readonly<Record<Exclude<Outcome, 'done'>, [RefusalCode, PlainTextCode]>> = {
+  'too-late': ['conflict', 'queue.tooLate'],
+  'in-progress': ['unavailable', 'queue.deliveryInProgress'],
+  pending: ['unavailable', 'queue.commandPending'],
+  'no-sender': ['not-allowed', 'queue.noSender'],
+  unreadable: ['not-allowed', 'queue.damaged'],
+  saved: ['unavailable', 'queue.bounceSaved'],
+  busy: ['conflict', 'queue.busy'],
+  'not-running': ['unavailable', 'queue.notRunning'],
+  mixed: ['not-allowed', 'queue.otherDomains'],
+  unread: ['unavailable', 'queue.recipientsUnknown'],
 };
 
 export const isHeldAction = (act: ActionRequest['act']): act is HeldAct =>
@@ -172,7 +155,7 @@ export function localQueue(
   /** Destructive commands are rejected while they cannot be recorded. */
   async function requireWritableLog(): Promise<void> {
     const { writable, reason } = await deps.ledger.status().catch(throwRefusal);
-    if (!writable) throw new AdminRefusal('not-writable', `Changes cannot be saved at the moment: ${reason}`);
+    if (!writable) throw new AdminRefusal('not-writable', 'general.notWritable', { detail: reason });
   }
 
   /** Records an action that has already run and must appear in the audit log. */
@@ -182,10 +165,7 @@ export function localQueue(
     } catch (error) {
       const { message } = error as Error;
       log.error({ id, by: by.actor, reason: by.reason, error: message }, 'done, not recorded');
-      throw new AdminRefusal(
-        'unavailable',
-        `The command has run, but the audit log could not record it. ${message}`,
-      );
+      throw new AdminRefusal('unavailable', 'queue.notRecorded', { cause: error as Error });
     }
   }
 
@@ -220,7 +200,7 @@ export function localQueue(
     by: Actor,
   ): Promise<undefined> {
     await listWhenJournaled(layout);
-    const resolved = resolveShortId(input, queued(), NOT_QUEUED);
+    const resolved = resolveShortId(input, queued(), 'queue.notFound');
     const spooled = resolved.spooled && (await spool.described(resolved.spooled));
     const part = spooled ? partOf(spooled) : resolved;
     // Refused before it is recorded, because a gateway that takes over would carry out the recorded bounce.
@@ -275,9 +255,9 @@ export function localQueue(
     { id, text = '' }: ActionRequest,
     by: Actor,
   ): Promise<ReleaseOutcome | undefined> {
-    const part = resolveShortId(id, heldParts(id), NOT_QUARANTINED);
+    const part = resolveShortId(id, heldParts(id), 'quarantine.notFound');
     if (part.isInQueue) {
-      if (act === 'pastRule') throw new AdminRefusal('not-allowed', NO_RULE);
+      if (act === 'pastRule') throw new AdminRefusal('not-allowed', 'quarantine.nothingToSkip');
       await actOnQueued(QUEUE_ACTION_FOR[act], { act, id: part.id, text }, by);
       return act === 'drop'
         ? undefined
@@ -290,28 +270,19 @@ export function localQueue(
         release(part, { pastRule: null });
         break;
       case 'pastRule':
-        if (part.rule === null) throw new AdminRefusal('not-allowed', NO_RULE);
+        if (part.rule === null) throw new AdminRefusal('not-allowed', 'quarantine.nothingToSkip');
         await recordAction('HeldMailReleased', part, by, part.rule);
         release(part, { pastRule: part.rule });
         break;
       case 'sendBack':
-        if (part.kind === 'damaged')
-          throw new AdminRefusal(
-            'not-allowed',
-            'The file of this message cannot be read, so it cannot be bounced.',
-          );
-        if (part.sender === '')
-          throw new AdminRefusal('not-allowed', 'This message has no sender to bounce it to.');
+        if (part.kind === 'damaged') throw new AdminRefusal('not-allowed', 'quarantine.unreadableForBounce');
+        if (part.sender === '') throw new AdminRefusal('not-allowed', 'quarantine.noSender');
         await recordAction('HeldMailReturned', part, by);
         release(part, { pastRule: null, sendBack: { text } });
         break;
       case 'drop':
         await recordAction('HeldMailDropped', part, by);
-        if (!dropHeld(layout, part.holdId))
-          throw new AdminRefusal(
-            'conflict',
-            'Too late: the message is being released. See its trace for the result.',
-          );
+        if (!dropHeld(layout, part.holdId)) throw new AdminRefusal('conflict', 'quarantine.beingReleased');
         break;
     }
     const { holdId, spoolId, recipients } = part;
@@ -332,7 +303,7 @@ export function localQueue(
 
   /** `protect` picks the request up within a second. */
   function release({ holdId }: HeldRow, request: ReleaseRequest): void {
-    if (!requestRelease(layout, holdId, request)) throw new AdminRefusal('unknown', NOT_QUARANTINED);
+    if (!requestRelease(layout, holdId, request)) throw new AdminRefusal('unknown', 'quarantine.notFound');
   }
 
   return {
@@ -350,7 +321,7 @@ export function localQueue(
     },
     explainRoute(address: string, via?: string) {
       if (via !== undefined && namedRoute(deps.settings.send.routes, via) === null)
-        throw new AdminRefusal('unknown', 'This gateway has no route with this name.');
+        throw new AdminRefusal('unknown', 'queue.noRoute');
       return explainRoute(deps.settings, address, via);
     },
     recordForDomain,
@@ -362,19 +333,15 @@ export function localQueue(
       return matchShortId(input, all).map(({ id, recipients }) => ({ id, recipients }));
     },
     async outline(input: string): Promise<MailOutline> {
-      const { holdId, isInQueue } = resolveShortId(input, heldParts(input), NOT_QUARANTINED);
-      if (isInQueue)
-        throw new AdminRefusal(
-          'not-allowed',
-          'This message has already been processed, so its structure cannot be shown.',
-        );
+      const { holdId, isInQueue } = resolveShortId(input, heldParts(input), 'quarantine.notFound');
+      if (isInQueue) throw new AdminRefusal('not-allowed', 'quarantine.processedNoOutline');
       return deps.quarantine.outline({ holdId }).catch((error: Error) => {
         throw error instanceof IpcError ? readRefusal(error) : error;
       });
     },
     async preview(holdId: string, by: Actor): Promise<MessagePreview> {
       const row = heldRow(layout, holdId);
-      if (row === null) throw new AdminRefusal('unknown', NOT_QUARANTINED);
+      if (row === null) throw new AdminRefusal('unknown', 'quarantine.notFound');
       // `protect` compares the event's time with this gateway's clock.
       await recordAction('HeldMailPreviewed', { ...row, id: holdId }, { ...by, atMs: Date.now() });
       return deps.quarantine.preview({ holdId, requestId: by.requestId }).catch((error: Error) => {
@@ -388,18 +355,19 @@ export function localQueue(
 
 /** Why a quarantined message cannot be previewed, or null if it can. */
 export function previewProblem({ holdId, kind }: HeldRow): AdminRefusal | null {
-  if (kind === 'damaged')
-    return new AdminRefusal('not-allowed', 'The file of this message is damaged, so it cannot be previewed.');
-  return isHoldId(holdId)
-    ? null
-    : new AdminRefusal('not-allowed', 'This message has already been processed, so it cannot be previewed.');
+  if (kind === 'damaged') return new AdminRefusal('not-allowed', 'quarantine.damagedNoPreview');
+  return isHoldId(holdId) ? null : new AdminRefusal('not-allowed', 'quarantine.processedNoPreview');
 }
+
+/** A message that was not found may be on a gateway that did not respond. */
+export const withSilentGateways = (problem: RefusalText, gateways: readonly string[]): RefusalText =>
+  gateways.length > 0 ? refusalText('queue.gatewaysNotResponding', { problem, gateways }) : problem;
 
 function readRefusal(error: IpcError): Error {
   if (error.code === 'not-allowed')
-    return new AdminRefusal('not-allowed', `The message was not opened: ${error.message}.`);
-  if (error.code === 'unknown') return new AdminRefusal('unknown', NOT_QUARANTINED);
+    return new AdminRefusal('not-allowed', 'quarantine.notOpened', { detail: error.message });
+  if (error.code === 'unknown') return new AdminRefusal('unknown', 'quarantine.notFound');
   if (error.code === 'unreadable')
-    return new AdminRefusal('malformed', `This message cannot be read: ${error.message}`);
+    return new AdminRefusal('malformed', 'quarantine.unreadable', { detail: error.message });
   return toRefusal(error);
 }

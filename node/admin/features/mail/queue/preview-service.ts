@@ -3,9 +3,10 @@
 import { previewSetting } from '#domain/admin/settings/log-settings.ts';
 import type { MessagePreview } from '#domain/mail/message-preview.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { loadSetting } from '#node/storage/ledger/execute.ts';
-import { NOT_QUARANTINED, previewProblem } from './local-queue.ts';
+import { previewProblem, withSilentGateways } from './local-queue.ts';
 import { heldQuerySchema } from './queue-protocol.ts';
 import type { HeldRow, QueueService } from './queue-types.ts';
 
@@ -22,17 +23,14 @@ export function previewService(
   /** Refuses unless the message can be previewed, so that nobody approves or records a preview that must fail. */
   async function target({ holdId, organisation }: PreviewTarget): Promise<HeldRow> {
     if (!(await loadSetting(deps.ledger, previewSetting).catch(throwRefusal)))
-      throw new AdminRefusal(
-        'not-allowed',
-        'Message previews are turned off. An administrator can turn them on.',
-      );
+      throw new AdminRefusal('not-allowed', 'quarantine.previewsOff');
     const query = heldQuerySchema.parse({ search: holdId, ...(organisation && { organisation }) });
     const { rows, silent } = await deps.queue.heldEverywhere(query);
     const row = rows.find(
       (item) => item.holdId === holdId && (organisation ?? item.organisation) === item.organisation,
     );
-    const missing = silent.length > 0 ? ` No response from: ${silent.join(', ')}.` : '';
-    if (!row) throw new AdminRefusal('unknown', NOT_QUARANTINED + missing);
+    if (!row)
+      throw new AdminRefusal('unknown', withSilentGateways(refusalText('quarantine.notFound'), silent));
     const problem = previewProblem(row);
     if (problem) throw problem;
     return row;

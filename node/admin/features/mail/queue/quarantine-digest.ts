@@ -33,7 +33,7 @@ export function digestService(deps: ServiceDeps): DigestService {
       const external = settings?.to.filter((address) => deps.models.people.domainOf(address) === null) ?? [];
       // The digest names senders and recipients and is sent unencrypted, so it must stay internal.
       if (external.length > 0)
-        throw new AdminRefusal('not-allowed', `Not in one of your mail domains: ${external.join(', ')}.`);
+        throw new AdminRefusal('not-allowed', 'quarantine.externalRecipients', { addresses: external });
       const setAt = wallTime(by.atMs, settings?.zone ?? 'UTC');
       const command = { type: 'SetHeldDigest', settings, setAt } as const;
       await perform(deps, heldDigestDecider, HELD_DIGEST_STREAM, command, by);
@@ -48,7 +48,7 @@ function wallTime(atMs: number, zone: string): WallTime {
     // The Swedish locale formats times like ISO 8601.
     format = new Intl.DateTimeFormat('sv-SE', { timeZone: zone, dateStyle: 'short', timeStyle: 'short' });
   } catch {
-    throw new AdminRefusal('malformed', `${zone} is not a time zone. Use a name such as Europe/Berlin.`);
+    throw new AdminRefusal('malformed', 'input.invalidTimeZone', { value: zone });
   }
   const [day = '', time = ''] = format.format(atMs).split(' ');
   return { day, time };

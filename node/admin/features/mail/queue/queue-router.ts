@@ -5,10 +5,10 @@
 
 import { z } from 'zod';
 import { canonicalDomain } from '#domain/formats/address/address.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { routeName } from '#domain/policy/route-name.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
-import { FIELD_MESSAGES } from '#node/admin/server/api/invalid-field.ts';
 import { dataExport, listExport } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorOf,
@@ -37,7 +37,7 @@ const queueDomain = line(255).transform((text, context) => {
 });
 
 const digestSettings = z.strictObject({
-  time: z.string().regex(/^(?:[01]\d|2[0-3]):[0-5]\d$/, 'a time such as 08:00'),
+  time: z.string().regex(/^(?:[01]\d|2[0-3]):[0-5]\d$/, FIELD_MESSAGES.timeOfDay),
   zone: line(60).min(1),
   to: z.array(mailAddress).min(1).max(20),
 });
@@ -175,7 +175,10 @@ export const queueRouter = router({
     .input(
       z
         .strictObject({ holdId: waitingId, reason: optionalReason, pastRule: z.boolean().default(false) })
-        .refine((input) => !input.pastRule || input.reason !== '', { path: ['reason'], message: 'say why' }),
+        .refine((input) => !input.pastRule || input.reason !== '', {
+          path: ['reason'],
+          message: FIELD_MESSAGES.reasonMissing,
+        }),
     )
     .mutation(async ({ ctx, input: { holdId, pastRule, reason: why } }) => {
       await ctx.services.queue.act({ act: pastRule ? 'pastRule' : 'release', id: holdId }, actorOf(ctx, why));
@@ -211,7 +214,7 @@ export const queueRouter = router({
         })
         .refine(({ act, reason: why }) => why !== '' || act === 'release', {
           path: ['reason'],
-          message: 'say why',
+          message: FIELD_MESSAGES.reasonMissing,
         }),
     )
     .mutation(({ ctx, input: { act, holdIds, reason: why, text } }) =>

@@ -25,7 +25,7 @@ export function scannersService({ settings, layout, models }: Deps) {
     try {
       return await request(client);
     } catch {
-      throw new AdminRefusal('unavailable', 'The process that contacts the scanners does not respond.');
+      throw new AdminRefusal('unavailable', 'scanners.notResponding');
     } finally {
       client.close();
     }

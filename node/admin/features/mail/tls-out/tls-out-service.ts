@@ -197,7 +197,7 @@ export function tlsOutService(deps: RouteDeps) {
     async check({ domain: input }: { domain: string }): Promise<WayCheck> {
       // Accept a pasted address and use its domain.
       const domain = domainToASCII(input.slice(input.lastIndexOf('@') + 1).trim()).toLowerCase();
-      if (!DOMAIN.test(domain)) throw new AdminRefusal('malformed', 'This is not a domain name.');
+      if (!DOMAIN.test(domain)) throw new AdminRefusal('malformed', 'input.notDomain');
       return checkRoute(domain, deps);
     },
     /** Based on the TLS reports that passed through this gateway. */

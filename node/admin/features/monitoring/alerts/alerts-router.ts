@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
+import { limitMessage } from '#node/admin/server/api/invalid-field.ts';
 import { nameInput } from '#node/admin/server/api/name-input.ts';
 import { change, forwardTo, line, optionalReason, read, router } from '#node/admin/server/api/trpc.ts';
 
@@ -43,7 +44,7 @@ export const alertsRouter = router({
         name,
         kind: z.enum(['mail', 'webhook', 'syslog']),
         target: line(1000).min(1).optional(),
-        secret: line(200).min(SECRET_CHARS_MIN, `${SECRET_CHARS_MIN} characters or more`).optional(),
+        secret: line(200).min(SECRET_CHARS_MIN, limitMessage('minCharacters', SECRET_CHARS_MIN)).optional(),
         trusted: z
           .strictObject({ base64: base64Input(SMALL_FILE_BYTES_MAX) })
           .nullable()

@@ -43,8 +43,6 @@ type Destination = Pick<AlarmChannel, 'target' | 'sealed'>;
 
 const TRUST_CHARS_MAX = 12_000; // Four large certificates; they are sealed together with the URL.
 
-const malformed = (text: string): AdminRefusal => new AdminRefusal('malformed', text);
-
 export type AlertsService = ReturnType<typeof alertsService>;
 
 export function alertsService(deps: AlertsDeps) {
@@ -52,7 +50,7 @@ export function alertsService(deps: AlertsDeps) {
   function requireChannel(name: string): AlarmChannel {
     const channel = models.alarmChannels.all().find((item) => item.name === name);
     if (channel) return channel;
-    throw new AdminRefusal('unknown', 'There is no channel with this name. See: sealgate alerts channels');
+    throw new AdminRefusal('unknown', 'alerts.noChannel');
   }
   return {
     channels: async (): Promise<readonly ChannelRow[]> =>
@@ -94,14 +92,15 @@ async function destinationOf(
   { name, kind, target, secret, trusted }: ChannelRequest,
 ): Promise<Destination> {
   const known = deps.models.alarmChannels.all().find((item) => item.name === name && item.kind === kind);
-  if (secret !== undefined && kind !== 'webhook') throw malformed('Only a webhook has a secret.');
-  if (trusted && kind !== 'webhook') throw malformed('Only a webhook takes a CA certificate.');
+  if (secret !== undefined && kind !== 'webhook')
+    throw new AdminRefusal('malformed', 'alerts.secretOnlyForWebhook');
+  if (trusted && kind !== 'webhook') throw new AdminRefusal('malformed', 'alerts.caOnlyForWebhook');
   const changes = {
     ...(secret !== undefined && { secret }),
     ...(trusted !== undefined && { trust: trustIn(trusted) }),
   };
   if (target === undefined) {
-    if (known === undefined) throw malformed("Enter the channel's address.");
+    if (known === undefined) throw new AdminRefusal('malformed', 'alerts.addressMissing');
     if (Object.keys(changes).length === 0 || known.sealed === null) return known;
     return sealedWebhook(deps, { ...(await openWebhook(deps, known.sealed)), ...changes }, known);
   }
@@ -109,27 +108,22 @@ async function destinationOf(
   if (kind === 'syslog') {
     // Unix sockets can be configured only by someone who can edit the host's files.
     if ((syslogAddress(target)?.way ?? 'unix') !== 'unix') return { target, sealed: null };
-    throw malformed(
-      'Enter the syslog server as udp://HOST, tcp://HOST or tls://HOST, optionally with a port.',
-    );
+    throw new AdminRefusal('malformed', 'alerts.invalidSyslogServer');
   }
   const parsed = parseMailbox(target);
-  if (!parsed.ok) throw malformed('This is not an email address.');
+  if (!parsed.ok) throw new AdminRefusal('malformed', 'input.notAddress');
   if (deps.models.people.domainOf(parsed.address.text) !== null)
     return { target: parsed.address.text, sealed: null };
-  throw new AdminRefusal(
-    'not-allowed',
-    'Alerts contain user and server names and are sent unencrypted. Choose an address in one of your mail domains.',
-  );
+  throw new AdminRefusal('not-allowed', 'alerts.externalAddress');
 }
 
 function trustIn(file: { readonly base64: string } | null): string | undefined {
   if (file === null) return undefined;
   const certificates = certificatesInFile(Buffer.from(file.base64, 'base64'));
-  if (certificates.length === 0) throw malformed('The file contains no certificate.');
+  if (certificates.length === 0) throw new AdminRefusal('malformed', 'input.noCertificate');
   const pem = certificates.map(({ der }) => new X509Certificate(der).toString()).join('');
   if (pem.length <= TRUST_CHARS_MAX) return pem;
-  throw malformed('The file contains too many certificates. The root CA or the issuing CA alone is enough.');
+  throw new AdminRefusal('malformed', 'alerts.tooManyCertificates');
 }
 
 async function sealedWebhook(
@@ -144,7 +138,7 @@ async function sealedWebhook(
     url.username !== '' ||
     url.password !== ''
   )
-    throw malformed('The webhook URL must begin with https:// or http:// and must not contain a user name.');
+    throw new AdminRefusal('malformed', 'alerts.invalidWebhookUrl');
   const text = JSON.stringify(webhook);
   // Sealing the same value again would look like a change.
   const before = known?.sealed ? await openWebhook(deps, known.sealed).catch(() => null) : null;

@@ -1,6 +1,7 @@
 /** This gateway's part of a report, which any gateway of the cluster can request. */
 
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { flowQuerySchema } from '#node/admin/features/mail/messages/flow-steps.ts';
 import { definePeerRequest, type PeerHandler, peerHandler } from '#node/admin/server/api/gateway-requests.ts';
 import { REPORT_DIRECTIONS, type ReportDirection, sumCounts } from './report-methods.ts';
@@ -10,7 +11,7 @@ import { addCounts, type Counts, emptyCounts, type ReportTally } from './report-
 const ROWS_MAX = 10_000;
 const UNENCRYPTED_DOMAINS_MAX = 500;
 
-export const reportMonth = z.string().regex(/^2\d{3}-(?:0[1-9]|1[0-2])$/, 'a month such as 2026-11');
+export const reportMonth = z.string().regex(/^2\d{3}-(?:0[1-9]|1[0-2])$/, FIELD_MESSAGES.month);
 export const REPORT_GROUPS = ['external', 'internal'] as const;
 
 const monthQuerySchema = z.object({

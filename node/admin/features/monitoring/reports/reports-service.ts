@@ -17,10 +17,7 @@ export function reportsService(deps: EmailDeps) {
   function requireInternal(addresses: readonly string[]): void {
     const external = addresses.filter((address) => deps.models.people.domainOf(address) === null);
     if (external.length === 0) return;
-    throw new AdminRefusal(
-      'not-allowed',
-      `The report is sent unencrypted, so its recipients must be in your mail domains: ${external.join(', ')}.`,
-    );
+    throw new AdminRefusal('not-allowed', 'reports.externalRecipients', { addresses: external });
   }
   return {
     summary: ({ range }: { readonly range: FlowRange }) => protectionSummary(deps, range),
@@ -39,9 +36,9 @@ export function reportsService(deps: EmailDeps) {
     ): Promise<{ readonly month: string; readonly to: readonly string[] }> {
       const { month = lastMonthAt(by.atMs) } = request;
       const { to } = await schedule();
-      if (to.length === 0) throw new AdminRefusal('not-allowed', 'The monthly report has no recipients.');
+      if (to.length === 0) throw new AdminRefusal('not-allowed', 'reports.noRecipients');
       if (month > monthOf(by.atMs, timeZoneOf(deps.settings)))
-        throw new AdminRefusal('malformed', 'This month has not begun yet.');
+        throw new AdminRefusal('malformed', 'reports.futureMonth');
       requireInternal(to);
       for (const delivery of await prepareReports(deps, month, to)) await queueReport(deps, delivery);
       const command = { type: 'RecordReportSent', month, to, isScheduled: false } as const;

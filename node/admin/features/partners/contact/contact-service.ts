@@ -67,7 +67,7 @@ export function contactService(deps: ServiceDeps) {
   function ownAddress(text: string): string {
     const address = addressOf(text);
     if (people.domainOf(address) === null)
-      throw new AdminRefusal('malformed', `${address} is not in one of your mail domains.`);
+      throw new AdminRefusal('malformed', 'contact.notInternal', { address });
     return address;
   }
   return {
@@ -102,12 +102,10 @@ export function contactService(deps: ServiceDeps) {
       const owner = ownAddress(request.owner);
       const issuedTo = addressOf(request.issuedTo);
       if (people.organisationOf(issuedTo) === people.organisationOf(owner))
-        throw new AdminRefusal('malformed', `${issuedTo} is not an external address.`);
-      if (!contact.settings.uploadLinks)
-        throw new AdminRefusal('not-allowed', 'Upload links are turned off. Turn them on first.');
+        throw new AdminRefusal('malformed', 'contact.notExternal', { address: issuedTo });
+      if (!contact.settings.uploadLinks) throw new AdminRefusal('not-allowed', 'contact.uploadLinksOff');
       const webmailUrl = urlOf(domainOf(owner));
-      if (webmailUrl === null)
-        throw new AdminRefusal('not-allowed', 'Upload links need a webmail server and its public URL.');
+      if (webmailUrl === null) throw new AdminRefusal('not-allowed', 'contact.needsWebmail');
       const token = uploadTokenOf(uploadSecretOf(randomBytes(32)));
       const id = uploadIdOf(token);
       const expiresAt = by.atMs + (request.days ?? contact.settings.uploadDays) * DAY_MS;
@@ -116,7 +114,7 @@ export function contactService(deps: ServiceDeps) {
       return { id, url: uploadUrl(webmailUrl, token), expiresAtMs: expiresAt };
     },
     async revokeLink({ id }: { id: string }, by: Actor) {
-      if (!contact.links.has(id)) throw new AdminRefusal('unknown', 'There is no upload link with this ID.');
+      if (!contact.links.has(id)) throw new AdminRefusal('unknown', 'contact.noUploadLink');
       await perform(deps, uploadLinkDecider, uploadLinkStream(id), { type: 'RevokeUploadLink' }, by);
     },
   };

@@ -104,7 +104,7 @@ export function pdfService(deps: ServiceDeps) {
     // A password that was made offline is unknown here until the merge.
     const { obstacle, reason } = await deps.ledger.status();
     if (obstacle === 'no-quorum') throw toRefusal(new LogError(obstacle, reason));
-    throw new AdminRefusal('unknown', 'There is no password for this pair.');
+    throw new AdminRefusal('unknown', 'pdf.noPairPassword');
   };
   const rows = (): PdfPairRow[] => allPairs(deps).map((pair) => rowOf(deps, pair));
   return {
@@ -174,7 +174,7 @@ export function pdfService(deps: ServiceDeps) {
       const { contact, webmailUrl, portalUrl } = new Map(pdf.templates()).get(domain) ?? {};
       const template = { contact, webmailUrl, portalUrl, ...input.template };
       if (domain === DEFAULT_TEMPLATE && (template.webmailUrl || template.portalUrl))
-        throw new AdminRefusal('malformed', 'Set the URLs for all domains in the webmail and PDF policies.');
+        throw new AdminRefusal('malformed', 'pdf.urlsInPolicies');
       const command = { type: 'SetPdfTemplate', domain, template } as const;
       await perform(deps, templateDecider, templateStream(domain), command, by);
     },
@@ -194,7 +194,7 @@ function templateDomain({ models }: ServiceDeps, text: string): string {
   if (text === DEFAULT_TEMPLATE) return text;
   const domain = canonicalDomain(text);
   if (domain !== null && models.people.domainOf(`x@${domain}`)) return domain;
-  throw new AdminRefusal('unknown', `${text} is not one of your mail domains.`);
+  throw new AdminRefusal('unknown', 'domains.unknown', { domain: text });
 }
 
 /** Includes pairs that have only an invitation so far. */

@@ -44,11 +44,7 @@ export function numberTable(bytes: Uint8Array): NumberRow[] {
     ...{ start: 0, addressAt: 0 },
     numberAt: hasTwoColumns ? 1 : -1,
   };
-  if (numberAt < 0)
-    throw new AdminRefusal(
-      'malformed',
-      'The table needs a heading with the columns "email" and "mobile", or exactly these two columns.',
-    );
+  if (numberAt < 0) throw new AdminRefusal('malformed', 'sms.tableHeading');
   const rows = all
     .slice(start)
     // A spreadsheet marks a cell as text with an apostrophe.
@@ -58,10 +54,6 @@ export function numberTable(bytes: Uint8Array): NumberRow[] {
       number: cells[numberAt]?.trim().replace(/^'/, '') ?? '',
     }))
     .filter(({ number }) => number !== '');
-  if (rows.length > ROWS_MAX)
-    throw new AdminRefusal(
-      'malformed',
-      `The table has more than ${ROWS_MAX} numbers. Import it in several parts.`,
-    );
+  if (rows.length > ROWS_MAX) throw new AdminRefusal('malformed', 'sms.tooManyNumbers', { max: ROWS_MAX });
   return rows;
 }

@@ -49,14 +49,10 @@ export interface NumberImport {
 /** Converts a number as typed to the international form, or refuses it. */
 export function usableNumber(text: string, rules: NumberRules): string {
   const number = parsePhoneNumber(text, rules.defaultCountry);
-  if (number === null)
-    throw new AdminRefusal(
-      'malformed',
-      'This is not a mobile number. Enter it with its country code, such as +44 7700 900123.',
-    );
+  if (number === null) throw new AdminRefusal('malformed', 'sms.invalidNumber');
   const country = countryCodeOf(number);
   if (allowsCountry(rules, country)) return number;
-  throw new AdminRefusal('not-allowed', `The SMS settings do not allow the country code +${country}.`);
+  throw new AdminRefusal('not-allowed', 'sms.countryNotAllowed', { country });
 }
 
 interface Deps extends ServiceDeps {
@@ -126,7 +122,7 @@ async function rowsOfAddress(deps: Deps, address: string): Promise<PhoneNumberRo
 function validated({ models }: Deps, entry: Entry): Entry {
   const address = addressKey(addressOf(entry.address));
   if (models.people.domainOf(address) !== null)
-    throw new AdminRefusal('not-allowed', 'Only external users have a mobile number here.');
+    throw new AdminRefusal('not-allowed', 'sms.externalUsersOnly');
   return { address, number: usableNumber(entry.number, models.sms.configuration.settings) };
 }
 

@@ -57,7 +57,7 @@ export function smsService(deps: Deps) {
     },
     async test({ number }: { number: string }): Promise<SmsTrial> {
       const { settings } = models.sms.configuration;
-      if (!settings.provider) throw new AdminRefusal('not-allowed', 'Configure an SMS provider first.');
+      if (!settings.provider) throw new AdminRefusal('not-allowed', 'sms.noProvider');
       const to = usableNumber(number, settings);
       sender ??= createSender();
       const result = await sender.sendSms({ to, text: `Test message from ${deps.settings.hostname}` });

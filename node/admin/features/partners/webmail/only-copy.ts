@@ -1,6 +1,8 @@
 /** Decides whether webmail servers can be taken out of service without making messages unreachable. */
+
 import { setTimeout as wait } from 'node:timers/promises';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readWebmailState, type WebmailServerState } from '#node/storage/queue/webmail-state.ts';
 
@@ -15,19 +17,19 @@ export function onlyCopyOn(
   name: string,
   remaining: readonly string[],
   states: readonly WebmailServerState[],
-): string | null {
+): RefusalText | null {
   const state = states.find((server) => server.name === name);
   if (!isResponding(state) || state.counts === null)
-    return `The webmail server ${name} is not responding, so it may hold messages that no other server has.`;
+    return refusalText('webmail.serverNotResponding', { server: name });
   const { mailboxes, items, posts } = state.counts;
   const isCopied = states.some(
     (server) => remaining.includes(server.name) && isResponding(server) && server.hasAllOf?.includes(name),
   );
   if (isCopied || mailboxes + items === 0)
-    return posts > 0 ? `The webmail server ${name} still holds replies that no gateway has collected.` : null;
+    return posts > 0 ? refusalText('webmail.uncollectedReplies', { server: name }) : null;
   return remaining.length === 0
-    ? `The webmail server ${name} holds the only copy of its mailboxes (messages: ${items}), and recipients could no longer read them. Add another server first.`
-    : `No other webmail server has all the mailboxes of ${name} yet (messages: ${items}). Wait until another server is in sync.`;
+    ? refusalText('webmail.onlyCopy', { server: name, count: items })
+    : refusalText('webmail.notInSync', { server: name, count: items });
 }
 
 /** Rejects with AdminRefusal unless the remaining servers have everything that the `leaving` ones hold. */
@@ -45,6 +47,6 @@ export async function requireOtherCopy(
     const isFinal =
       remaining.length === 0 && leaving.every((name) => states.some((row) => row.name === name));
     if (isFinal || performance.now() > deadlineMs)
-      throw new AdminRefusal('not-allowed', `${problem} To continue anyway: ${override}`);
+      throw new AdminRefusal('not-allowed', 'webmail.override', { problem, command: override });
   }
 }

@@ -17,6 +17,7 @@ import {
   type Page,
   type PageRequest,
 } from '#node/admin/server/api/admin-request.ts';
+import type { PlainTextCode } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
   matches,
@@ -111,12 +112,12 @@ export async function messageStatistics(
 
 type AddressedCopy = { spoolId: string; recipient: string };
 
-const REFUSALS: Readonly<Record<Exclude<AccessResult, 'expiry-set'> | 'none', string>> = {
-  none: 'This message is not in a webmail mailbox.',
-  'taken-back': 'The message has already been recalled.',
-  'was-read': 'The message has already been read.',
-  'was-gone': 'The message is no longer in the mailbox.',
-  withdrawn: 'Access to the message has already been withdrawn.',
+const REFUSALS: Readonly<Record<Exclude<AccessResult, 'expiry-set'> | 'none', PlainTextCode>> = {
+  none: 'webmail.noMessage',
+  'taken-back': 'webmail.alreadyRecalled',
+  'was-read': 'webmail.alreadyRead',
+  'was-gone': 'webmail.messageGone',
+  withdrawn: 'webmail.alreadyWithdrawn',
 };
 
 type AddedSetting = 'senderControl' | 'shortPasswords';
@@ -153,10 +154,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
     await emailUser(deps, { to: sender, kind: 'passwordIssued', language, content }, by).catch(
       (error: Error) => {
         deps.log.error({ error: error.message }, 'cannot queue a new webmail password');
-        throw new AdminRefusal(
-          'unavailable',
-          'The password was reset, but could not be sent. Reset it again.',
-        );
+        throw new AdminRefusal('unavailable', 'webmail.resetNotSent');
       },
     );
   }
@@ -212,14 +210,10 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
     async resetForSender(request: { address: string }, by: Actor): Promise<{ sender: string }> {
       const address = addressOf(request.address);
       const senders = currentAccounts(models, address).map(({ sender }) => sender);
-      if (senders.length === 0)
-        throw new AdminRefusal('unknown', 'There is no open account with this address.');
+      if (senders.length === 0) throw new AdminRefusal('unknown', 'webmail.noAccount');
       const known = senders.filter((sender) => models.people.domainOf(sender) !== null);
       if (known.length === 0)
-        throw new AdminRefusal(
-          'not-allowed',
-          `No sender is known for this account. A sender can reset the password with {${webmail.policy.resetCommand}} in a subject.`,
-        );
+        throw new AdminRefusal('not-allowed', 'webmail.noSender', { command: webmail.policy.resetCommand });
       for (const sender of known)
         await resetFor(sender, address, { ...by, requestId: `${by.requestId}|${sender}` });
       return { sender: known.join(', ') };
@@ -267,16 +261,8 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
     /** `token` is the pairing token that the server displayed. */
     async addServer({ name, token: text }: { name: string; token: string }, by: Actor) {
       const token = parsePairingToken(text);
-      if (!token)
-        throw new AdminRefusal(
-          'malformed',
-          'The token is incomplete. Copy the whole token that the webmail server displayed.',
-        );
-      if (isGatewayName(name))
-        throw new AdminRefusal(
-          'not-allowed',
-          "This is the name of a gateway's built-in server. Choose another.",
-        );
+      if (!token) throw new AdminRefusal('malformed', 'webmail.incompleteToken');
+      if (isGatewayName(name)) throw new AdminRefusal('not-allowed', 'webmail.builtInName');
       const server = await newServerFacts(deps, name, token, by.atMs);
       const command = { type: 'AddWebmailServer', name, server } as const;
       await perform(deps, webmailServerDecider, webmailServerStream(name), command, by);
@@ -286,10 +272,7 @@ export function webmailService(deps: ServiceDeps & { readonly traces: ClusterTra
       const isRunning = isResponding(readWebmailState(layout).servers.find((row) => row.name === name));
       const isBuiltIn = webmail.servers().some((server) => server.name === name && server.isBuiltIn);
       if (isRunning && isBuiltIn && isGatewayName(name))
-        throw new AdminRefusal(
-          'not-allowed',
-          'Its gateway would add this server again. Turn built-in webmail off instead: sealgate webmail disable',
-        );
+        throw new AdminRefusal('not-allowed', 'webmail.builtInServer');
       if (isRunning && !force && webmail.servers().length > 1)
         await requireOtherCopy(deps, [name], `sealgate webmail remove ${name} --force`);
       const command = { type: 'RemoveWebmailServer' } as const;

@@ -12,6 +12,7 @@ import { isTrustedAuthority } from '#node/admin/features/pki/certificates/known-
 import { trustCertificate } from '#node/admin/features/pki/certificates/trust-certificate.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { type PlainTextCode, quotedText } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
   clockOf,
@@ -108,9 +109,9 @@ export function undecidedMethods(deps: AuthoritiesDeps) {
     async decide({ id, trust }: { id: string; trust: 'trusted' | 'distrusted' }, by: Actor) {
       const all = await listUndecided(deps);
       const candidates = all.map((item) => ({ id: `smime/${item.sha256}`, recipients: [], item }));
-      const { item } = resolveShortId(id, candidates, 'No such CA is awaiting a trust decision.');
+      const { item } = resolveShortId(id, candidates, 'ca.notUndecided');
       const entry = await importCertificate(deps, readCertificate(fromBase64Url(item.der)), null, by, 0);
-      if (entry.outcome === 'refused') throw new AdminRefusal('not-allowed', entry.note);
+      if (entry.outcome === 'refused') throw new AdminRefusal('not-allowed', quotedText(entry.note));
       await awaitReadModels(deps);
       const known = deps.models.certificates.get(item.sha256);
       if (!known) throw new Error('the imported CA is missing from the read model');
@@ -181,11 +182,11 @@ function rowOf({ sha256, der, addresses, mails, firstAtMs, lastAtMs }: SeenAutho
   };
 }
 
-const ROOT_KEY_ERRORS: Readonly<Record<RootKeyRefusal, string>> = {
-  unknown: 'There is no root CA yet.',
-  'key-is-away': "The root CA's private key is offline and no longer on the gateway.",
-  'key-is-here': "The root CA's private key is already on the gateway.",
-  'another-key': "This file does not contain the root CA's private key.",
+const ROOT_KEY_ERRORS: Readonly<Record<RootKeyRefusal, PlainTextCode>> = {
+  unknown: 'ca.noRoot',
+  'key-is-away': 'ca.rootKeyRemoved',
+  'key-is-here': 'ca.rootKeyPresent',
+  'another-key': 'ca.notRootKey',
 };
 
 const toPendingRequest = ({ authorityId, request }: AuthorityRequest): WaitingRequest => ({
@@ -268,10 +269,10 @@ export function authoritiesService(deps: AuthoritiesDeps) {
     ): Promise<{ readonly authorityId: string }> {
       const certificates = certificatesInFile(bytes);
       if (certificates.length === 0) {
-        throw new AdminRefusal('malformed', 'There is no certificate in this file.');
+        throw new AdminRefusal('malformed', 'ca.noCertificateInFile');
       }
       const result = await authority.installAuthority(certificates, by).catch(throwRefusal);
-      if (result.kind === 'refused') throw new AdminRefusal('not-allowed', result.why);
+      if (result.kind === 'refused') throw new AdminRefusal('not-allowed', quotedText(result.why));
       await awaitReadModels(deps);
       return { authorityId: result.authorityId };
     },
@@ -279,8 +280,7 @@ export function authoritiesService(deps: AuthoritiesDeps) {
   };
 }
 
-const rootKeyOfflineError = (): AdminRefusal =>
-  new AdminRefusal('not-allowed', "The root CA's private key is offline. Load it for an hour first.");
+const rootKeyOfflineError = (): AdminRefusal => new AdminRefusal('not-allowed', 'ca.rootKeyOffline');
 
 async function listAuthorities(deps: ServiceDeps): Promise<AuthorityRow[]> {
   const { models, ledger } = deps;

@@ -1,5 +1,7 @@
 /** Procedures for certificate profiles and bulk reissue. */
+
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import {
   PERSON_KEYS,
   POST_QUANTUM_KEYS,
@@ -29,7 +31,7 @@ const profile = z.strictObject({
     .strictObject({
       name: line(64).min(1),
       identifier: line(64).min(1),
-      country: z.string().regex(/^[A-Z]{2}$/, 'two letters, ISO 3166-1'),
+      country: z.string().regex(/^[A-Z]{2}$/, FIELD_MESSAGES.countryCode),
     })
     .nullable(),
   postQuantum: z.enum(POST_QUANTUM_KEYS).optional(),

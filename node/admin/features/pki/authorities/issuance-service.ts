@@ -67,10 +67,7 @@ export function issuanceService(deps: ServiceDeps) {
       if (domain !== ALL_DOMAINS && !models.people.domainOf(`x@${domain}`)) throw refusal('not-ours');
       const { organization } = profile;
       if (organization && !isOrganizationIdentifier(organization.identifier)) {
-        throw new AdminRefusal(
-          'malformed',
-          'Enter the registration number with its scheme and country, as in NTRNL-12345678 or VATDE-123456789.',
-        );
+        throw new AdminRefusal('malformed', 'ca.invalidRegistrationNumber');
       }
       const command = { type: 'SetCertificateProfile', domain, profile } as const;
       await perform(deps, certificateProfileDecider, profileStream(domain), command, by);
@@ -92,10 +89,7 @@ export function issuanceService(deps: ServiceDeps) {
       const { scope } = plan;
       const { people: issuingCa } = (await readIssuingCas({ ledger })).state;
       if (scope.kind === 'authority' && scope.authorityId === issuingCa) {
-        throw new AdminRefusal(
-          'not-allowed',
-          'This CA would also issue the new certificates. Create a new issuing CA first.',
-        );
+        throw new AdminRefusal('not-allowed', 'ca.sameIssuer');
       }
       const people = countRemaining(scope, by.atMs);
       if (people === 0) throw refusal('nobody-to-do');

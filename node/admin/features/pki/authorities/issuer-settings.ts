@@ -9,6 +9,7 @@ import {
   type TlsIdentity,
 } from '#domain/pki/certificates/external-issuers.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import { certificatesInFile } from '#node/formats/crypto/key-file.ts';
@@ -30,19 +31,19 @@ export interface IssuerSettings
 type Setting = keyof Connector['settings'];
 type Seal = (secret: string) => Promise<string>;
 
-export const SETTING_NAMES: Readonly<Record<Setting, string>> = {
-  user: 'user name',
-  secret: 'API key',
-  product: 'product',
-  organisationId: 'organisation ID',
-  fingerprint: 'CA fingerprint',
-  challengeUrl: 'NDES password URL',
-  caName: 'CA name',
-};
+const SETTINGS: readonly Setting[] = [
+  'user',
+  'secret',
+  'product',
+  'organisationId',
+  'fingerprint',
+  'challengeUrl',
+  'caName',
+];
+
+export const settingLabel = (setting: Setting): RefusalText => refusalText(`issuers.setting.${setting}`);
 
 const CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
-
-const malformed = (text: string): AdminRefusal => new AdminRefusal('malformed', text);
 
 /** `mayLack` names required settings that may be missing. */
 export async function issuerFrom(
@@ -54,14 +55,15 @@ export async function issuerFrom(
     input;
   const connector = CONNECTORS[protocol];
   const url = connector.addressOf(input.url);
-  if (url === null) {
-    const schemes = protocol === 'scep' ? 'http:// or https://' : 'https://';
-    throw malformed(`The URL must begin with ${schemes} and must not contain a password.`);
-  }
+  if (url === null)
+    throw new AdminRefusal(
+      'malformed',
+      protocol === 'scep' ? 'issuers.invalidUrl' : 'issuers.invalidHttpsUrl',
+    );
   if (trust !== null && certificatesInFile(Buffer.from(trust)).length === 0)
-    throw malformed('The CA file contains no certificate.');
+    throw new AdminRefusal('malformed', 'issuers.emptyCaFile');
   if (contact !== null && protocol !== 'acme')
-    throw malformed('A contact address applies only to ACME servers.');
+    throw new AdminRefusal('malformed', 'issuers.contactOnlyForAcme');
 
   // Reuse a secret only for the servers it was entered for, so that it never leaks to another.
   const known = models.externalIssuing.issuers.find(
@@ -88,14 +90,16 @@ export async function issuerFrom(
 function checkSettings(issuer: ExternalIssuer, mayLack: readonly Setting[]): void {
   const { protocol } = issuer;
   const connector = CONNECTORS[protocol];
-  for (const [setting, name] of Object.entries(SETTING_NAMES) as [Setting, string][]) {
+  for (const setting of SETTINGS) {
+    const label = settingLabel(setting);
     const use = connector.settings[setting];
-    if (issuer[setting] && !use) throw malformed(`The ${name} does not apply to ${protocol}.`);
+    if (issuer[setting] && !use)
+      throw new AdminRefusal('malformed', 'issuers.settingNotApplicable', { label, protocol });
     if (!issuer[setting] && use === 'required' && !mayLack.includes(setting))
-      throw malformed(`The ${name} is required for ${protocol}.`);
+      throw new AdminRefusal('malformed', 'issuers.settingRequired', { label, protocol });
   }
   const problem = connector.problemWith?.(issuer);
-  if (problem) throw malformed(problem);
+  if (problem) throw new AdminRefusal('malformed', quotedText(problem));
 }
 
 async function userOf(
@@ -106,7 +110,7 @@ async function userOf(
   if (user === null) return null;
   if (password !== undefined) return { name: user, password: await seal(password) };
   if (known?.user?.name === user) return known.user;
-  throw new AdminRefusal('not-allowed', "Enter this user's password as well.");
+  throw new AdminRefusal('not-allowed', 'input.passwordMissing');
 }
 
 /** Keeps the account key, because pending orders belong to it. */
@@ -128,8 +132,7 @@ async function identityOf(
   if (identity === undefined) return known?.identity;
   if (identity === null) return undefined;
   const certificate = (identity.match(CERTIFICATE) ?? []).join('\n');
-  if (!keyMatches(certificate, identity))
-    throw malformed('The file must contain a certificate and its unencrypted private key in PEM format.');
+  if (!keyMatches(certificate, identity)) throw new AdminRefusal('malformed', 'input.certificateAndKey');
   return { certificate, key: await seal(identity.replace(CERTIFICATE, '')) };
 }
 

@@ -37,7 +37,7 @@ import { revokeCertificate } from '#node/pki/ca/revoke-certificate.ts';
 import type { FetchPort } from '#node/platform/fetch/port.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import { type ForecastRequest, forecastOrders, type PolicyChange, policyFrom } from './issuer-policy.ts';
-import { type IssuerSettings, issuerFrom, SETTING_NAMES } from './issuer-settings.ts';
+import { type IssuerSettings, issuerFrom, settingLabel } from './issuer-settings.ts';
 
 export interface IssuerRow
   extends Pick<ExternalIssuer, 'domain' | 'protocol' | 'url' | 'trust'>,
@@ -142,7 +142,7 @@ export function issuersService(deps: Deps) {
           (sha256) => !known.has(sha256) && externalIssuing.revocationOf(sha256).status !== 'confirmed',
         )
       )
-        throw new AdminRefusal('unknown', 'No revocation is outstanding for this certificate.');
+        throw new AdminRefusal('unknown', 'issuers.noPendingRevocation');
       const command = { type: 'ConfirmExternalRevocation', by: 'operator' } as const;
       for (const sha256 of hashes) {
         // The job revokes on the gateway only what is still outstanding.
@@ -167,16 +167,9 @@ export function issuersService(deps: Deps) {
       if (!models.people.domainOf(address)) throw refusal('not-ours');
       const issuer =
         pendingAt(models, address) ?? ofDomain ?? issuerOfUser(deps, { address, byOperator: true });
-      if (issuer === 'unknown')
-        throw new AdminRefusal(
-          'not-allowed',
-          "The directory is unavailable, so this user's CA cannot be determined.",
-        );
+      if (issuer === 'unknown') throw new AdminRefusal('not-allowed', 'issuers.directoryUnavailable');
       if (!issuer) {
-        throw new AdminRefusal(
-          'not-allowed',
-          'No external CA is configured for this mail domain, or for a group of this user. See: sealgate ca connect',
-        );
+        throw new AdminRefusal('not-allowed', 'issuers.notConfigured');
       }
       const person = { address, name: models.people.person(address)?.name ?? '', keepsRefusedKey: false };
       const ports = { ...deps, seen: () => awaitReadModels(deps) };
@@ -185,10 +178,7 @@ export function issuersService(deps: Deps) {
       await awaitReadModels(deps);
       if (result.kind !== 'not-possible') return result;
       if (result.refusal === 'order-limit')
-        throw new AdminRefusal(
-          'not-allowed',
-          `The monthly limit on orders (${issuer.ordersPerMonth}) has been reached.`,
-        );
+        throw new AdminRefusal('not-allowed', 'issuers.orderLimit', { max: issuer.ordersPerMonth ?? 0 });
       throw refusal(result.refusal === 'not-our-domain' ? 'not-ours' : result.refusal);
     },
   };
@@ -200,8 +190,7 @@ async function testIssuer(deps: Deps, settings: IssuerSettings): Promise<IssuerT
   const issuer = await issuerFrom(deps, account, LISTED_SETTINGS);
   const result = await CONNECTORS[issuer.protocol].test?.(deps, issuer).catch(throwRefusal);
   if (!result) {
-    const text = `There is no connection test for ${issuer.protocol}. Request a certificate instead.`;
-    throw new AdminRefusal('not-allowed', text);
+    throw new AdminRefusal('not-allowed', 'issuers.noTest', { protocol: issuer.protocol });
   }
   if (result.kind !== 'connected') return { problem: result.why, choices: [] };
   const choices = LISTED_SETTINGS.flatMap((setting) =>
@@ -216,7 +205,9 @@ async function testIssuer(deps: Deps, settings: IssuerSettings): Promise<IssuerT
     (setting) =>
       chosen[setting] && !choices.some((item) => item.setting === setting && item.id === chosen[setting]),
   );
-  const problem = unknown ? `the CA does not offer the ${SETTING_NAMES[unknown]} ${chosen[unknown]}` : null;
+  const problem = unknown
+    ? `the CA does not offer the ${settingLabel(unknown).message} ${chosen[unknown]}`
+    : null;
   return { problem, choices };
 }
 

@@ -54,12 +54,9 @@ export async function exportMany(
         if (isSelected([facts.owner.address])) keys.set(facts.fingerprint, fromBase64Url(facts.publicKey));
   }
   const count = certificates.length + keys.size;
-  if (count === 0) throw new AdminRefusal('unknown', 'No usable certificate or key matches.');
+  if (count === 0) throw new AdminRefusal('unknown', 'certificates.noMatch');
   if (count > KEYS_MAX)
-    throw new AdminRefusal(
-      'not-allowed',
-      `${count} entries match, but the limit is ${KEYS_MAX}. Narrow the search.`,
-    );
+    throw new AdminRefusal('not-allowed', 'certificates.tooManyMatches', { count, max: KEYS_MAX });
   const files: NamedFile[] = [];
   if (certificates.length > 0)
     files.push({ name: 'certificates.p7b', bytes: certificatesOnly(certificates) });
@@ -81,13 +78,13 @@ export async function exportFile(
   }
   const partner = models.partnerKeys.get(fingerprint);
   const publicKey = partner?.facts.publicKey ?? models.ownKeys.ofFingerprint(fingerprint)?.facts.publicKey;
-  if (!publicKey) throw new AdminRefusal('unknown', 'There is no such certificate or key.');
+  if (!publicKey) throw new AdminRefusal('unknown', 'certificates.notFound');
   const bytes = fromBase64Url(publicKey);
   const [name, mediaType] = [fingerprint.slice(-16), 'application/pgp-keys'];
   if (format === 'openpgp-binary') return { fileName: `${name}.gpg`, mediaType, bytes };
   if (format === 'openpgp-armored')
     return { fileName: `${name}.asc`, mediaType, bytes: (await openPgpKeys()).armourKeys([bytes]) };
-  throw new AdminRefusal('not-exportable', 'This format is not available for OpenPGP keys.');
+  throw new AdminRefusal('not-exportable', 'certificates.formatNotForOpenPgp');
 }
 
 function certificateFile(
@@ -109,7 +106,7 @@ function certificateFile(
         bytes: certificatesOnly(chain()),
       };
     default:
-      throw new AdminRefusal('not-exportable', 'This format is not available for certificates.');
+      throw new AdminRefusal('not-exportable', 'certificates.formatNotForCertificates');
   }
 }
 

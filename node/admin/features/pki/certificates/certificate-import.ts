@@ -11,6 +11,7 @@ import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
 import { isImported } from '#domain/pki/keys/key-record.ts';
 import { type PersonCommand, personDecider, personStream } from '#domain/users/person.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { joinTexts, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
   refusal,
@@ -174,11 +175,11 @@ const readableCertificates = (opened: ParsedImport): X509Certificate[] =>
 
 function requireReadableEntry(entries: readonly ImportEntry[]): void {
   if (entries.some((entry) => entry.what !== 'unreadable')) return;
-  const why = entries.map(({ name, note }) => `${name}: ${note}`).join('; ');
-  throw new AdminRefusal(
-    'malformed',
-    `Nothing in this file could be read: ${why || 'it holds no certificate and no key'}.`,
-  );
+  const problem =
+    entries.length > 0
+      ? joinTexts(entries.map(({ name, note }) => refusalText('general.named', { name, problem: note })))
+      : refusalText('certificates.emptyFile');
+  throw new AdminRefusal('malformed', 'certificates.nothingReadable', { problem });
 }
 
 const certificatesOf = (opened: ParsedImport): Uint8Array[] => [
@@ -254,13 +255,10 @@ async function openFile(deps: ServiceDeps, request: ImportRequest): Promise<Pars
   for (const [index, part] of readKeyFile(bytes).entries()) await openPart(part, `private key ${index + 1}`);
   if (passwordError && opened.smime.length + opened.ownOpenPgp.length === 0) {
     if (password !== '') throw passwordError;
-    throw new AdminRefusal('wrong-password', 'This file is password-protected. Enter its password.');
+    throw new AdminRefusal('wrong-password', 'certificates.protectedFile');
   }
   if (request.onlyAuthorities && hasUserKeys(opened)) {
-    throw new AdminRefusal(
-      'not-allowed',
-      "This file contains users' keys or certificates, which only a user operator can import. Import a file with CA certificates only.",
-    );
+    throw new AdminRefusal('not-allowed', 'certificates.caCertificatesOnly');
   }
   return opened;
 }

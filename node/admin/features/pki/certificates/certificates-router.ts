@@ -6,6 +6,7 @@
 
 import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { SUBADDRESS_SEPARATORS } from '#domain/pki/partners/key-assignments.ts';
 import { PROFILE_NAMES } from '#domain/pki/partners/partner.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
@@ -13,6 +14,7 @@ import { exposure, weakening } from '#node/admin/server/api/exposure.ts';
 import { base64Input } from '#node/admin/server/api/file-input.ts';
 import { pageInput } from '#node/admin/server/api/page-input.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   actorOf,
   change,
@@ -30,7 +32,7 @@ import { KEYS_OR_TRUST, mayChange, requireAreaOf } from './key-access.ts';
 const FILE_NAME_CHARS_MAX = 255;
 const PASSWORD_CHARS_MAX = 1024; // For PKCS#12 files from any program.
 
-const id = z.string().regex(/^(smime|openpgp)\/[0-9a-f]{32,128}$/, 'a certificate or key ID');
+const id = z.string().regex(/^(smime|openpgp)\/[0-9a-f]{32,128}$/, FIELD_MESSAGES.certificateId);
 
 const password = z.string().max(PASSWORD_CHARS_MAX).default('');
 const address = line(320).min(3);
@@ -82,7 +84,8 @@ export const certificatesRouter = router({
 
   get: readCertificates.input(z.strictObject({ id })).query(async ({ ctx, input }) => {
     const found = await ctx.services.certificates.get(input.id);
-    if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'no such certificate or key' });
+    if (!found)
+      throw new TRPCError({ code: 'NOT_FOUND', message: refusalText('certificates.noDetails').message });
     return found;
   }),
 

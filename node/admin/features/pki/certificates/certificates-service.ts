@@ -157,7 +157,7 @@ export function certificatesService(deps: CertificatesDeps) {
       const key = models.partnerKeys.withContents(fingerprintIn(id));
       if (known) await trustCertificate(deps, known, trust, by);
       else if (key) await trustPartnerKey(deps, key, { trust, publicly }, by);
-      else throw new AdminRefusal('unknown', 'There is no such certificate or key.');
+      else throw new AdminRefusal('unknown', 'certificates.notFound');
       return trust === 'distrusted' ? holdQueued(deps, fingerprintIn(id), by) : null;
     },
     async revoke(
@@ -227,10 +227,7 @@ async function requireNotIssuing({ models, ledger }: CertificatesDeps, sha256: s
   if (!authority) return;
   const { people, servers } = (await readIssuingCas({ ledger })).state;
   if (![people, servers].includes(authority.facts.authorityId)) return;
-  throw new AdminRefusal(
-    'not-allowed',
-    'This is the current issuing CA. Create its successor before you revoke it.',
-  );
+  throw new AdminRefusal('not-allowed', 'ca.currentIssuer');
 }
 
 async function detailOf(

@@ -27,8 +27,7 @@ export async function createKeys(
   const wholeDomain = canonicalDomain(request.address.replace(/^@/, ''));
   const address = wholeDomain === null ? addressOf(request.address) : domainKeysAddress(wholeDomain);
   const domain = deps.models.people.domainOf(address);
-  if (!domain)
-    throw new AdminRefusal('not-allowed', 'This address or domain is not in any of your mail domains.');
+  if (!domain) throw new AdminRefusal('not-allowed', 'certificates.ownerOutside');
   const name = deps.models.people.person(address)?.name ?? wholeDomain ?? '';
   const meta = { ...by, requestId: randomUUID() };
   const reissue = { before: by.atMs, keepKeys: false };
@@ -60,15 +59,12 @@ export async function renewOwnKey(deps: ServiceDeps, fingerprint: string, by: Ac
   const records = deps.models.ownKeys.allOfFingerprint(fingerprint);
   if (records.length === 0) throw refusal('unknown');
   if (records.some(({ facts }) => facts.owner.kind !== 'person'))
-    throw new AdminRefusal('not-allowed', 'This key is used only to certify other keys, not for encryption.');
+    throw new AdminRefusal('not-allowed', 'certificates.certifiesOnly');
   const { renewOpenPgpKey } = await openPgpProvisioning();
   const keyIds = records.filter(({ status }) => status === 'active').map(({ facts }) => facts.keyId);
   const isDone = await renewOpenPgpKey(deps, keyIds, by).catch((error: Error) => {
     if (errorCode(error) !== 'no-such-key') throw toRefusal(error);
-    throw new AdminRefusal(
-      'not-allowed',
-      'Its primary private key is kept elsewhere. Add a subkey there and import the key again.',
-    );
+    throw new AdminRefusal('not-allowed', 'certificates.addSubkeyElsewhere');
   });
   if (!isDone) throw refusal('revoked');
   await awaitReadModels(deps);

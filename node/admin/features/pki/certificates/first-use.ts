@@ -41,9 +41,9 @@ export async function chooseFirstUse(
   by: Actor,
 ): Promise<void> {
   const target = domain === EVERY_DOMAIN ? domain : canonicalDomain(domain.replace(/^@/, ''));
-  if (target === null) throw new AdminRefusal('malformed', `${domain} is not a domain name.`);
+  if (target === null) throw new AdminRefusal('malformed', 'input.invalidDomain', { value: domain });
   if (enabled && deps.models.people.domainOf(`@${target}`) !== null)
-    throw new AdminRefusal('not-allowed', `${target} is one of your own mail domains.`);
+    throw new AdminRefusal('not-allowed', 'certificates.ownDomain', { domain: target });
   // The default is already off, so that needs no event.
   const command = {
     type: 'ChooseFirstUse',

@@ -2,8 +2,10 @@
  * Access to procedures that serve both users' keys (area `certificates`) and CA certificates (area `trust`). Either area may
  * call them, so a change must check which kind of certificate it concerns.
  */
+
 import { TRPCError } from '@trpc/server';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 
 export const KEYS_OR_TRUST = {
   access: 'certificates',
@@ -30,6 +32,7 @@ export function requireArea(ctx: AdminContext, area: KeyArea): void {
 export async function requireAreaOf(ctx: AdminContext, id: string): Promise<void> {
   if (mayChange(ctx, 'certificates') && mayChange(ctx, 'trust')) return;
   const found = await ctx.services.certificates.get(id);
-  if (!found) throw new TRPCError({ code: 'NOT_FOUND', message: 'There is no such certificate or key.' });
+  if (!found)
+    throw new TRPCError({ code: 'NOT_FOUND', message: refusalText('certificates.notFound').message });
   requireArea(ctx, found.kind === 'authority' ? 'trust' : 'certificates');
 }

@@ -34,19 +34,13 @@ export async function assignKey(
   const certificate = models.certificates.withContents(fingerprint);
   const ownOpenPgp = models.ownKeys.ofFingerprint(fingerprint);
   if (!certificate && !ownOpenPgp && !models.partnerKeys.withContents(fingerprint))
-    throw new AdminRefusal('unknown', 'There is no such certificate or key.');
+    throw new AdminRefusal('unknown', 'certificates.notFound');
   const target = targetOf(to);
   if (certificate?.facts.usages.includes('ca') && target.includes('@'))
-    throw new AdminRefusal(
-      'not-allowed',
-      "This is a CA certificate, so it cannot be used for encryption. It can be assigned to a domain to verify that domain's gateway signatures.",
-    );
+    throw new AdminRefusal('not-allowed', 'certificates.caCannotEncrypt');
   const isOurs = ownOpenPgp !== null || (certificate !== null && kindOf(certificate) === 'own');
   if (type === 'AssignKey' && isOurs && !models.people.domainOf(target))
-    throw new AdminRefusal(
-      'not-allowed',
-      `This is one of your own keys, and ${target} is not in any of your mail domains.`,
-    );
+    throw new AdminRefusal('not-allowed', 'certificates.ownKeyForExternal', { target });
   await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), { type, target, key: id }, by);
 }
 
@@ -56,7 +50,7 @@ export async function chooseTagMark(
   by: Actor,
 ): Promise<void> {
   const target = canonicalDomain(request.domain.replace(/^@/, ''));
-  if (target === null) throw new AdminRefusal('malformed', `${request.domain} is not a domain name.`);
+  if (target === null) throw new AdminRefusal('malformed', 'input.invalidDomain', { value: request.domain });
   const command = { type: 'ChooseTagMark', target, mark: request.mark } as const;
   await perform(deps, keyAssignmentDecider, keyAssignmentStream(target), command, by);
 }
@@ -66,6 +60,6 @@ export function targetOf(text: string): string {
   const domain = canonicalDomain(text.replace(/^@/, ''));
   if (domain !== null) return domain;
   const parsed = parseMailbox(text);
-  if (!parsed.ok) throw new AdminRefusal('malformed', `${text} is neither an email address nor a domain.`);
+  if (!parsed.ok) throw new AdminRefusal('malformed', 'input.invalidAddressOrDomain', { value: text });
   return parsed.address.text;
 }

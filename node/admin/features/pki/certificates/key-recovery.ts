@@ -149,13 +149,10 @@ export async function recoverKeys(
   const all = await recoverableKeys(deps, address);
   const selectedKeys = all.filter(({ row }) => request.keyIds.includes(row.keyId));
   if (selectedKeys.length === 0 || selectedKeys.length < new Set(request.keyIds).size)
-    throw new AdminRefusal('unknown', `Some of these keys were never decryption keys for ${address}.`);
+    throw new AdminRefusal('unknown', 'certificates.neverDecrypted', { address });
   const hsmKey = selectedKeys.find(({ row }) => staysInHsm(deps.models, row.keyId));
   if (hsmKey)
-    throw new AdminRefusal(
-      'not-exportable',
-      `The key of ${hsmKey.row.id} is stored in the HSM and cannot be exported.`,
-    );
+    throw new AdminRefusal('not-exportable', 'certificates.recoveryKeyInHsm', { id: hsmKey.row.id });
   const keyIds = selectedKeys.map(({ row }) => row.keyId).sort();
   const about = { owner: address, key: selectedKeys.map(({ row }) => row.id).join(', ') };
   const action = { act: 'export-private-key', about, exactly: { keyIds } } as const;

@@ -68,7 +68,10 @@ export async function chooseProfile(deps: ServiceDeps, request: ProfileChoice, b
   const known = capabilitiesOfProfile(request.profile);
   if (known === null) {
     const names = [...PROFILE_NAMES, ...addedProfileNames()].join(', ');
-    throw new AdminRefusal('malformed', `Unknown profile ${request.profile}. Available profiles: ${names}.`);
+    throw new AdminRefusal('malformed', 'certificates.unknownProfile', {
+      profile: request.profile,
+      available: names,
+    });
   }
   const capabilities = known.map(({ oid, parameters }) => ({
     oid,

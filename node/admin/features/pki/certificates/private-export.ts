@@ -29,8 +29,7 @@ export async function passwordFor(
 ): Promise<string> {
   if (password === '') await requestApproval(deps, action, by);
   if ([...password].length >= PASSWORD_CHARS_MIN) return password;
-  const text = `Choose a password of at least ${PASSWORD_CHARS_MIN} characters for the file.`;
-  throw new AdminRefusal('malformed', text);
+  throw new AdminRefusal('malformed', 'certificates.shortPassword', { min: PASSWORD_CHARS_MIN });
 }
 
 export async function exportPrivateKey(
@@ -53,8 +52,7 @@ export function staysInHsm({ ownKeys }: ServiceDeps['models'], keyId: string): b
 }
 
 function refuseHsmKey(models: ServiceDeps['models'], keyId: string): void {
-  if (staysInHsm(models, keyId))
-    throw new AdminRefusal('not-exportable', 'Its private key is stored in the HSM and cannot be exported.');
+  if (staysInHsm(models, keyId)) throw new AdminRefusal('not-exportable', 'certificates.keyInHsm');
 }
 
 interface PrivateKey {
@@ -106,5 +104,5 @@ function privateKeyOf({ models, keys }: ServiceDeps, id: string): PrivateKey {
       },
     };
   }
-  throw new AdminRefusal('not-exportable', 'Its private key is not on this gateway, or cannot be exported.');
+  throw new AdminRefusal('not-exportable', 'certificates.keyNotExportable');
 }

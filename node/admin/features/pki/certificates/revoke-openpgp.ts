@@ -31,7 +31,7 @@ export async function revokeOpenPgp(
   // A key has one record per user. Records retired by a renewal are ignored.
   const own = deps.models.ownKeys.allOfFingerprint(fingerprint).filter(({ status }) => status !== 'retired');
   const [first] = own;
-  if (!first) throw new AdminRefusal('unknown', 'There is no such certificate or key.');
+  if (!first) throw new AdminRefusal('unknown', 'certificates.notFound');
   const reason = REASONS[why];
   const { keyId, publicKey } = first.facts;
   const { revokedKey } = await openPgpRenewal();
@@ -71,10 +71,7 @@ export async function exportRevocation(
   const signer = { keyId, publicKey: fromBase64Url(publicKey), keys: deps.keys };
   const revocation = await revocationOf(signer, 'unspecified', by.atMs).catch((error: Error) => {
     if (errorCode(error) !== 'no-such-key') throw toRefusal(error);
-    throw new AdminRefusal(
-      'not-exportable',
-      'Its primary private key is kept elsewhere. Create the revocation certificate there.',
-    );
+    throw new AdminRefusal('not-exportable', 'certificates.revokeElsewhere');
   });
   await perform(deps, exportDecider, exportStream(keyId), { type: 'RecordRevocationExport', keyId }, by);
   const { armourKeys } = await openPgpKeys();

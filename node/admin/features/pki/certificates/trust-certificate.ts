@@ -23,10 +23,7 @@ export async function trustCertificate(
 ): Promise<void> {
   const { sha256, der, subject, notAfter, usages, publicKeySha256 } = known.facts;
   if (trust === 'trusted' && isDistrustedRoot(deps.models.publicRoots.store, publicKeySha256)) {
-    throw new AdminRefusal(
-      'not-allowed',
-      'This CA is distrusted as a public root. Trust it there first: sealgate roots trust',
-    );
+    throw new AdminRefusal('not-allowed', 'certificates.distrustedRoot');
   }
   if (usages.includes('ca') && (trust === 'trusted' || deps.models.authorities.anchor(sha256))) {
     const command =

@@ -1,6 +1,7 @@
 /** Procedures for domain key discovery. */
 
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { KEYS_OR_TRUST } from '#node/admin/features/pki/certificates/key-access.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import {
@@ -14,7 +15,7 @@ import {
 } from '#node/admin/server/api/trpc.ts';
 
 const domain = line(253).min(3);
-const signingKey = z.string().regex(/^[0-9a-f]{64}$/, '64 lower-case hex digits');
+const signingKey = z.string().regex(/^[0-9a-f]{64}$/, FIELD_MESSAGES.sha256);
 const ACCESS = { access: 'certificates', scope: 'gateway', discloses: 'nothing' } as const;
 
 export const discoveryRouter = router({

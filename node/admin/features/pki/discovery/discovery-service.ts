@@ -94,7 +94,7 @@ export function discoveryService(deps: PublishDeps & { readonly fetch: FetchPort
 
   function publicationOf(domain: string): DomainPublication {
     const publication = models.domainPublications.stateOf(domain);
-    if (!publication) throw new AdminRefusal('unknown', 'This domain has not published its keys.');
+    if (!publication) throw new AdminRefusal('unknown', 'discovery.notPublished');
     return publication;
   }
 
@@ -154,7 +154,7 @@ export function discoveryService(deps: PublishDeps & { readonly fetch: FetchPort
       const domain = domainOf(request.domain);
       if (isOurs(domain)) throw refusal('already-ours');
       if (!isDiscoverable(models, domainKeysAddress(domain)))
-        throw new AdminRefusal('not-allowed', 'Discovery is turned off, or does not cover this domain.');
+        throw new AdminRefusal('not-allowed', 'discovery.off');
       const lookup = await lookUpDomain(deps, domain);
       await recordLookup(deps, domain, lookup, by).catch(throwRefusal);
       const { issued, signer } = models.discoveredDomains.stateOf(domain)?.accepted ?? {};

@@ -59,7 +59,7 @@ async function ensureKeys(deps: PublishDeps, domain: string, by: Actor): Promise
     keyProblem(deps.models, old, deps.nowMs()) === 'expired' &&
     !keys.some(({ technology }) => technology === old.technology);
   if (keys.length > 0 && !deps.models.domainPublications.stateOf(domain)?.keys.some(isOverdue)) return keys;
-  throw errors[0] ?? new AdminRefusal('not-allowed', 'A new domain key is not available yet.');
+  throw errors[0] ?? new AdminRefusal('not-allowed', 'discovery.noNewKey');
 }
 
 async function createSigner(deps: ServiceDeps, domain: string, by: Actor): Promise<StatementSigner> {

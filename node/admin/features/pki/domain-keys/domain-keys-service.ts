@@ -70,7 +70,7 @@ export function domainKeysService(deps: ServiceDeps & { readonly authority: Cert
     /** Stops signing with the domain's keys and distributing them. Mail encrypted to them is still decrypted. */
     async retire({ domain }: { domain: string }, by: Actor) {
       if (models.domainPublications.stateOf(domainOf(domain))?.keys.length)
-        throw new AdminRefusal('not-allowed', 'These keys are published for discovery. Withdraw them first.');
+        throw new AdminRefusal('not-allowed', 'discovery.withdrawFirst');
       const stream = personStream(domainKeysAddress(domainOf(domain)));
       await perform(deps, personDecider, stream, { type: 'RemovePerson' }, by);
     },

@@ -13,6 +13,7 @@ import {
 } from '#domain/pki/keys/key-storage-policy.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { gatewaysOf } from '#node/admin/server/api/other-gateways.ts';
+import { type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
   recordSetting,
@@ -80,30 +81,30 @@ export function missingCapability(
   missingMechanisms: HsmStatus['lacks'],
   storageChoice: KeyResidence,
   { authorities, people }: AlgorithmsInUse,
-): string | null {
-  const changeKeyType =
-    'Choose another key type in the certificate profile, or keep these keys in the event log.';
-  const keepInLog = 'Keep these keys in the event log.';
+): RefusalText | null {
   const needs = [
-    { kind: 'authorities', uses: authorities.map((type) => SIGNING_USES[type]), advice: keepInLog },
-    { kind: 'signing', uses: people.map((type) => SIGNING_USES[type]), advice: changeKeyType },
-    { kind: 'decryption', uses: people.map((type) => DECRYPTION_USES[type]), advice: changeKeyType },
-    { kind: 'dkim', uses: [SIGNING_USES.rsa], advice: keepInLog },
+    { kind: 'authorities', uses: authorities.map((type) => SIGNING_USES[type]), advice: 'hsm.keepInLog' },
+    { kind: 'signing', uses: people.map((type) => SIGNING_USES[type]), advice: 'hsm.changeKeyType' },
+    { kind: 'decryption', uses: people.map((type) => DECRYPTION_USES[type]), advice: 'hsm.changeKeyType' },
+    { kind: 'dkim', uses: [SIGNING_USES.rsa], advice: 'hsm.keepInLog' },
     {
       kind: 'openpgp',
       uses: openPgpUses(storageChoice.openpgp),
-      advice: 'Choose another algorithm for them.',
+      advice: 'hsm.changeAlgorithm',
     },
   ] as const;
   for (const { kind, uses, advice } of needs) {
     const missing =
       storageChoice[kind] && missingMechanisms.find(({ use }) => uses.some((item) => item === use));
-    if (missing) return `The HSM lacks ${missing.mechanism}, which keys for ${kind} need. ${advice}`;
+    if (missing)
+      return refusalText('hsm.missingMechanism', {
+        mechanism: missing.mechanism,
+        kind,
+        advice: refusalText(advice),
+      });
   }
   return null;
 }
-
-const NO_HSM = 'This gateway has no HSM. Configure `hsm` in sealgate.yaml first; see docs/guides/hsm.md.';
 
 export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<ClusterClient, 'view'> }) {
   const { models, keys, settings, layout } = deps;
@@ -126,7 +127,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
     },
     /** Searches this gateway's token for all HSM keys now, as the background job does periodically. */
     async find(): Promise<FoundHandles> {
-      if (!hasHsm) throw new AdminRefusal('not-allowed', NO_HSM);
+      if (!hasHsm) throw new AdminRefusal('not-allowed', 'hsm.notConfigured');
       const found = await handleSearch(deps, Date.now).check('all').catch(throwRefusal);
       await awaitReadModels(deps);
       return found;
@@ -161,7 +162,7 @@ export function hsmKeysService(deps: ServiceDeps & { readonly cluster: Pick<Clus
       const storageChoice = { authorities, signing, decryption, dkim, ...(openpgp && { openpgp }) };
       const wantsAny = Object.values(storageChoice).some(Boolean);
       if (wantsAny && !hasHsm && !existsSync(layout.clusterFile))
-        throw new AdminRefusal('not-allowed', NO_HSM);
+        throw new AdminRefusal('not-allowed', 'hsm.notConfigured');
       const missing = wantsAny && hasHsm ? await findMissingCapability(deps, storageChoice) : null;
       if (missing !== null) throw new AdminRefusal('not-allowed', missing);
       await recordSetting(deps, keyStorageSetting, storageChoice, by);
@@ -178,14 +179,17 @@ function tokenStatus({ layout }: ServiceDeps): Promise<HsmStatus | null> {
 }
 
 async function readyToken(deps: ServiceDeps): Promise<HsmStatus> {
-  if (!deps.settings.hsm) throw new AdminRefusal('not-allowed', NO_HSM);
+  if (!deps.settings.hsm) throw new AdminRefusal('not-allowed', 'hsm.notConfigured');
   const status = await tokenStatus(deps);
   if (status?.state === 'ready') return status;
-  throw new AdminRefusal('unavailable', 'The token is not ready. See `sealgate hsm status`.');
+  throw new AdminRefusal('unavailable', 'hsm.tokenNotReady');
 }
 
 /** A token that does not respond is assumed to lack nothing. */
-async function findMissingCapability(deps: ServiceDeps, storageChoice: KeyResidence): Promise<string | null> {
+async function findMissingCapability(
+  deps: ServiceDeps,
+  storageChoice: KeyResidence,
+): Promise<RefusalText | null> {
   const status = await tokenStatus(deps);
   if (!status || status.lacks.length === 0) return null;
   const ca = caSettingsOf(deps.settings);

@@ -70,10 +70,7 @@ function select({ ownKeys }: Models, typed: readonly string[]): OwnKey[] {
     (term) => !GROUPS.includes(term) && !all.some(({ facts }) => isNamed(facts, term)),
   );
   if (unknown !== undefined)
-    throw new AdminRefusal(
-      'unknown',
-      `${unknown} is not a key or an owner of keys, nor one of ${GROUPS.join(', ')}.`,
-    );
+    throw new AdminRefusal('unknown', 'hsm.unknownSelection', { value: unknown, groups: GROUPS });
   const matching = all.filter(({ facts }) =>
     terms.some((term) => isNamed(facts, term) || isInGroup(facts, term)),
   );
@@ -134,7 +131,7 @@ async function publicKeysOf({ technology, publicKey }: KeyFacts): Promise<(KeyOb
 
 function keyWith({ ownKeys }: Models, keyId: string): OwnKey {
   const key = ownKeys.get(keyId);
-  if (!key) throw new AdminRefusal('unknown', `There is no key ${keyId}.`);
+  if (!key) throw new AdminRefusal('unknown', 'hsm.noKey', { id: keyId });
   return key;
 }
 
@@ -158,7 +155,7 @@ async function importKey(deps: ServiceDeps, key: OwnKey, by: Actor): Promise<str
   if (copy instanceof Error) {
     if (errorCode(copy) === 'no-such-key') return 'the private key is offline or has been erased';
     if (errorCode(copy) === 'unavailable')
-      throw new AdminRefusal('unavailable', `The import has stopped: ${copy.message}.`);
+      throw new AdminRefusal('unavailable', 'hsm.importStopped', { detail: copy.message });
     return errorCode(copy) === 'wrong-key-type' ? copy.message : throwRefusal(copy);
   }
   await perform(
@@ -280,7 +277,7 @@ async function erase(
 ): Promise<string | null> {
   for (const { facts } of inHsm) {
     const { kind } = await deps.keys.testHsmKey({ keyId: facts.keyId }).catch((error: Error) => {
-      throw new AdminRefusal('unavailable', `The erasure has stopped: ${error.message}.`);
+      throw new AdminRefusal('unavailable', 'hsm.erasureStopped', { detail: error.message });
     });
     if (kind !== 'proved') return `key ${facts.keyId} does not work in this gateway's token`;
   }

@@ -49,10 +49,7 @@ export function domainTable(bytes: Uint8Array): DomainTable {
     const written = (titled < 0 ? cells.slice(1).join(' ') : (cells[titled] ?? '')).match(/[^\s,;]+/g) ?? [];
     const domains = written.flatMap((text) => canonicalDomain(text.replace(/^@/, '')) ?? []);
     if (file === '' || domains.length === 0 || domains.length < written.length)
-      throw new AdminRefusal(
-        'malformed',
-        `Line ${line} of the domain list must have a file name and a domain.`,
-      );
+      throw new AdminRefusal('malformed', 'imports.invalidDomainLine', { line });
     byName.set(file, [...new Set([...(byName.get(file) ?? []), ...domains])]);
   }
   return byName;

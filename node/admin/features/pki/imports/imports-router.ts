@@ -87,9 +87,9 @@ export const importsRouter = router({
     .mutation(({ ctx, input: { passwordsBase64, domainsBase64, reason, ...request } }) => {
       requireAccess(ctx, request.content);
       if (domainsBase64 !== '' && request.content !== 'domain-keys')
-        throw new AdminRefusal('malformed', 'A domain list applies only to an import of domain keys.');
+        throw new AdminRefusal('malformed', 'imports.domainListNotApplicable');
       if (request.content !== 'keys' && !request.look && reason === '')
-        throw new AdminRefusal('malformed', 'Enter a reason for this import.');
+        throw new AdminRefusal('malformed', 'imports.reasonMissing');
       const domains = Buffer.from(domainsBase64, 'base64');
       const passwords = Buffer.from(passwordsBase64, 'base64');
       const onlyAuthorities = !mayChange(ctx, 'certificates');

@@ -91,10 +91,7 @@ export function importsService(deps: ServiceDeps) {
   const jobOf = (id: string): Job => {
     const job = findJob(id);
     if (job) return job;
-    throw new AdminRefusal(
-      'unknown',
-      'This import is no longer active. Upload the same file again to resume it.',
-    );
+    throw new AdminRefusal('unknown', 'imports.inactive');
   };
 
   /** Reads the tables at once, so that the caller gets their errors, and returns the rest of the work. */
@@ -153,7 +150,7 @@ export function importsService(deps: ServiceDeps) {
       { id, offset, bytes }: { id: string; offset: number; bytes: Uint8Array },
       by: Actor,
     ): Promise<{ receivedBytes: number }> {
-      if (frozen.has(id)) throw new AdminRefusal('conflict', 'This upload is complete. Start a new one.');
+      if (frozen.has(id)) throw new AdminRefusal('conflict', 'imports.uploadComplete');
       if (offset === 0 && !jobs.has(id)) {
         evictJobs(jobs);
         const counts = { receivedBytes: 0, files: 0, filesBefore: 0 };
@@ -161,11 +158,11 @@ export function importsService(deps: ServiceDeps) {
       }
       const job = jobOf(id);
       if (job.state !== 'receiving' || job.owner !== by.actor)
-        throw new AdminRefusal('conflict', 'This import has already started.');
+        throw new AdminRefusal('conflict', 'imports.alreadyStarted');
       if (offset !== job.receivedBytes) return { receivedBytes: job.receivedBytes }; // A duplicate or out-of-order chunk.
       if (offset + bytes.length > UPLOAD_BYTES_MAX) {
         jobs.delete(id);
-        throw new AdminRefusal('malformed', 'The file is larger than 64 MB: import it in several parts.');
+        throw new AdminRefusal('malformed', 'imports.fileTooLarge');
       }
       job.pieces.push(bytes);
       clearTimeout(job.abandoned);
@@ -176,15 +173,14 @@ export function importsService(deps: ServiceDeps) {
     /** Ends an upload for good, so that the file that is imported is the one that was approved. */
     freeze({ id }: { id: string }, by: Actor): { readonly bytes: number; readonly sha256: string } {
       const { owner, pieces, receivedBytes } = jobOf(id);
-      if (owner !== by.actor) throw new AdminRefusal('conflict', 'This import belongs to another operator.');
+      if (owner !== by.actor) throw new AdminRefusal('conflict', 'imports.otherOperator');
       const file = frozen.get(id) ?? { bytes: receivedBytes, sha256: sha256(Buffer.concat(pieces)) };
       frozen.set(id, file);
       return file;
     },
     async start(request: StartRequest, by: Actor) {
       const job = jobOf(request.id);
-      if (job.owner !== by.actor)
-        throw new AdminRefusal('conflict', 'This import belongs to another operator.');
+      if (job.owner !== by.actor) throw new AdminRefusal('conflict', 'imports.otherOperator');
       if (job.state !== 'receiving') return; // A repeated request.
       if (request.content === 'pdf-passwords' && !request.look) willRecord(deps, 'PdfPasswordSet', 3);
       const prepare = request.content === 'pdf-passwords' ? pdfPasswordImport : keyImport;
@@ -229,8 +225,7 @@ function evictJobs(jobs: Map<string, Job>): void {
     if (jobs.size < JOBS_MAX) return;
     if (state !== 'running') jobs.delete(id);
   }
-  if (jobs.size >= JOBS_MAX)
-    throw new AdminRefusal('conflict', 'Other imports are running. Try again when they have finished.');
+  if (jobs.size >= JOBS_MAX) throw new AdminRefusal('conflict', 'imports.othersRunning');
 }
 
 const sha256 = (bytes: Uint8Array): string => hash('sha256', bytes);

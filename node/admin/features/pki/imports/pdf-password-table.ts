@@ -28,14 +28,10 @@ const TITLES = {
 };
 type Columns = Record<keyof typeof TITLES, number>;
 
-const NO_HEADING =
-  'The table needs a heading with one column "recipient" and one column "password", or exactly these two columns.';
-
 const TABLE_BYTES_MAX = 10 * 1024 * 1024; // 200,000 recipients.
 
 export function pdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
-  if (bytes.length > TABLE_BYTES_MAX)
-    throw new AdminRefusal('malformed', 'The table is larger than 10 MB: import it in several parts.');
+  if (bytes.length > TABLE_BYTES_MAX) throw new AdminRefusal('malformed', 'imports.tableTooLarge');
   const { text, isAssumed } = spreadsheetText(bytes);
   const all = rowsOf(text).filter(({ cells }) => cells.some((cell) => cell.trim() !== ''));
   const start = all.findIndex((row) => columnsOf(row) !== null);
@@ -45,7 +41,7 @@ export function pdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
     .slice(0, Math.max(start, 0))
     .some(({ cells }) => cells.some((cell) => addressIn(cell)));
   if (skipsData || (!heading && all.some(({ cells }) => cells.slice(2).join('') !== '')))
-    throw new AdminRefusal('malformed', NO_HEADING);
+    throw new AdminRefusal('malformed', 'imports.passwordTableHeading');
   const columns = (heading && columnsOf(heading)) ?? {
     recipient: 0,
     password: 1,
@@ -56,7 +52,7 @@ export function pdfPasswordTable(bytes: Uint8Array): PasswordRow[] {
     .slice(start + 1)
     .map((row) => readRow(row, columns, heading?.cells.length ?? 2))
     .map((row) => ({ ...row, isAssumed: isAssumed && /[^ -~]/.test(row.password) }));
-  if (rows.length === 0) throw new AdminRefusal('malformed', 'The table contains no passwords.');
+  if (rows.length === 0) throw new AdminRefusal('malformed', 'imports.noPasswords');
   const pairOf = (row: PasswordRow): string => `${row.sender || row.organisation} ${row.recipient}`;
   const byPair = Map.groupBy(rows, pairOf);
   return rows.map((row) => {
@@ -72,7 +68,8 @@ function columnsOf({ cells }: TableRow): Columns | null {
     cells.flatMap((cell, index) => (title.test(cell.trim().normalize('NFC')) ? [index] : []));
   const [recipient, password] = [find(TITLES.recipient), find(TITLES.password)];
   if (recipient.length === 0 || password.length === 0) return null;
-  if (recipient.length + password.length > 2) throw new AdminRefusal('malformed', NO_HEADING);
+  if (recipient.length + password.length > 2)
+    throw new AdminRefusal('malformed', 'imports.passwordTableHeading');
   const [sender = -1, organisation = -1] = [find(TITLES.sender)[0], find(TITLES.organisation)[0]];
   return { recipient: recipient[0]!, password: password[0]!, sender, organisation };
 }

@@ -61,7 +61,7 @@ export function keySearchService(deps: ServiceDeps & { readonly fetch: FetchPort
   function passwordOf({ name, server }: Extract<KeySource, { kind: 'ldap' }>): string {
     const before = current().sources.find((item) => item.name === name);
     if (before?.kind === 'ldap' && before.server === server && before.user) return before.user.password;
-    throw new AdminRefusal('malformed', `${name}: the user's password is missing.`);
+    throw new AdminRefusal('malformed', 'certificates.keyServerPasswordMissing', { server: name });
   }
 
   /** Key servers hide revoked keys from lookups by address, so the known keys are also looked up by fingerprint. */

@@ -4,6 +4,7 @@ import { DAY_MS, SECOND_MS } from '#domain/kernel/time-units.ts';
 import type { RootPurpose } from '#domain/pki/certificates/public-roots.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { rowsOf } from '#node/admin/server/api/read-table.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { type ListEntry, malformedAt } from './certdata.ts';
 
 const PEM = /^\s*'?-----BEGIN CERTIFICATE-----([\sA-Za-z0-9+/=]+)-----END CERTIFICATE-----\s*'?\s*$/;
@@ -27,19 +28,17 @@ export function readCcadbReport(text: string, purpose: RootPurpose): ListEntry[]
   const headerAt = rows.findIndex(({ cells }) => columnsOf(cells)[0] !== -1);
   const [pemAt = -1, dateAt = -1, bitsAt = -1] = columnsOf(rows[headerAt]?.cells);
   if (dateAt === -1) {
-    throw new AdminRefusal(
-      'malformed',
-      `This is neither certdata.txt nor the CCADB report of ${report.name} roots, with the columns "PEM" and "Distrust for ${report.name} After Date".`,
-    );
+    throw new AdminRefusal('malformed', 'roots.unknownFormat', { purpose: report.name });
   }
   // The CCADB quotes even empty cells, so here the last date has been cut off.
   if (text.includes('After Date"') && text.endsWith(','))
-    throw malformedAt(rows.at(-1)!.line, 'the row is incomplete');
+    throw malformedAt(rows.at(-1)!.line, refusalText('roots.incompleteRow'));
   return rows.slice(headerAt + 1).flatMap(({ line, cells }) => {
-    if (cells.length <= Math.max(pemAt, dateAt, bitsAt)) throw malformedAt(line, 'the row is incomplete');
+    if (cells.length <= Math.max(pemAt, dateAt, bitsAt))
+      throw malformedAt(line, refusalText('roots.incompleteRow'));
     if (bitsAt !== -1 && !report.trustBit.test(cells[bitsAt]!)) return [];
     const [, base64] = PEM.exec(cells[pemAt]!) ?? [];
-    if (!base64) throw malformedAt(line, 'expected one certificate in PEM format');
+    if (!base64) throw malformedAt(line, refusalText('roots.pemExpected'));
     return [
       { line, der: Buffer.from(base64, 'base64'), distrustAfter: endOfDay(cells[dateAt]!.trim(), line) },
     ];
@@ -51,6 +50,6 @@ function endOfDay(text: string, line: number): number | null {
   const day = text.replace(/[./]/g, '-');
   const start = /^\d{4}-\d\d-\d\d$/.test(day) ? Date.parse(day) : Number.NaN;
   if (Number.isNaN(start) || !new Date(start).toISOString().startsWith(day))
-    throw malformedAt(line, `write the date "${text.slice(0, 40)}" as YYYY.MM.DD`);
+    throw malformedAt(line, refusalText('roots.dateFormat', { value: text.slice(0, 40) }));
   return start + DAY_MS - SECOND_MS;
 }

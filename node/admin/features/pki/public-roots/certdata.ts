@@ -3,6 +3,8 @@
 import { createHash } from 'node:crypto';
 import type { RootPurpose } from '#domain/pki/certificates/public-roots.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import type { Cause } from '#node/admin/server/api/refusal-facts.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 
 export interface ListEntry {
   /** Where the entry begins, for error messages. */
@@ -18,8 +20,8 @@ interface NssObject {
 
 export const isCertdata = (text: string): boolean => /^\s*CKA_CLASS\s/m.test(text);
 
-export const malformedAt = (line: number, problem: string): AdminRefusal =>
-  new AdminRefusal('malformed', `The root list cannot be read: line ${line}: ${problem}.`);
+export const malformedAt = (line: number, problem: Cause): AdminRefusal =>
+  new AdminRefusal('malformed', 'roots.unreadable', { line, problem });
 
 const ATTRIBUTES = {
   smime: { trust: 'CKA_TRUST_EMAIL_PROTECTION', distrustAfter: 'CKA_NSS_EMAIL_DISTRUST_AFTER' },
@@ -39,10 +41,10 @@ export function readCertdata(text: string, purpose: RootPurpose): ListEntry[] {
   );
   return ofClass(/^CKO_CERTIFICATE$/).flatMap(({ line, attributes }) => {
     const der = attributes.get('CKA_VALUE');
-    if (!Buffer.isBuffer(der)) throw malformedAt(line, 'the certificate is incomplete');
+    if (!Buffer.isBuffer(der)) throw malformedAt(line, refusalText('roots.incompleteCertificate'));
     const trust = trustByHash.get(createHash('sha1').update(der).digest('hex'));
     if (typeof trust !== 'string' || !TRUST_VALUES.includes(trust))
-      throw malformedAt(line, 'the certificate has no trust record, so the file is truncated or damaged');
+      throw malformedAt(line, refusalText('roots.noTrustRecord'));
     if (trust !== 'CKT_NSS_TRUSTED_DELEGATOR') return [];
     const date = attributes.get(ATTRIBUTES[purpose].distrustAfter);
     return [{ line, der, distrustAfter: Buffer.isBuffer(date) ? utcTime(date, line) : null }];
@@ -64,17 +66,18 @@ function objectsOf(text: string): NssObject[] {
       open = null;
     } else if (open) {
       if (content.replace(/\\[0-3][0-7]{2}/g, '') !== '')
-        throw malformedAt(index + 1, 'expected octal bytes');
+        throw malformedAt(index + 1, refusalText('roots.octalExpected'));
       for (const octal of content.split('\\').slice(1)) open.bytes.push(Number.parseInt(octal, 8));
     } else if (!/^(BEGINDATA$|CVS_ID\s)/.test(content)) {
       const [name = '', type, ...value] = content.split(/\s+/);
-      if (!name.startsWith('CKA_') || !type) throw malformedAt(index + 1, 'expected an attribute');
+      if (!name.startsWith('CKA_') || !type)
+        throw malformedAt(index + 1, refusalText('roots.attributeExpected'));
       if (name === 'CKA_CLASS') objects.push({ line: index + 1, attributes: new Map() });
       if (type === 'MULTILINE_OCTAL') open = { name, line: index + 1, bytes: [] };
       else objects.at(-1)?.attributes.set(name, value.join(' '));
     }
   }
-  if (open) throw malformedAt(open.line, 'the value has no END, so the file is truncated');
+  if (open) throw malformedAt(open.line, refusalText('roots.truncated'));
   return objects;
 }
 
@@ -83,6 +86,6 @@ export function utcTime(bytes: Buffer, line: number): number {
   const parts = /^(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)Z$/.exec(bytes.toString('latin1'));
   const [, year = '', month, day, hour, minute, second] = parts ?? [];
   const time = Date.parse(`${year < '50' ? 20 : 19}${year}-${month}-${day}T${hour}:${minute}:${second}Z`);
-  if (Number.isNaN(time)) throw malformedAt(line, 'the distrust date is invalid');
+  if (Number.isNaN(time)) throw malformedAt(line, refusalText('roots.invalidDistrustDate'));
   return time;
 }

@@ -1,6 +1,7 @@
 /** Procedures for the public root stores. */
 
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { ROOT_PURPOSES } from '#domain/pki/certificates/public-roots.ts';
 import { readAuthorities } from '#node/admin/features/pki/authorities/authorities-router.ts';
 import { exposure, weakening } from '#node/admin/server/api/exposure.ts';
@@ -18,10 +19,7 @@ const changeRoots = change({
   weakens: weakening<{ trust?: string }>({ when: ({ trust }) => trust === 'distrusted' }),
 });
 
-const url = line(500).regex(
-  /^https:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/,
-  'must be an https:// URL without a password',
-);
+const url = line(500).regex(/^https:\/\/[^\s/?#@]+(?:[/?#]\S*)?$/, FIELD_MESSAGES.httpsUrlWithoutPassword);
 
 /** Defaults to `smime`. */
 const purpose = z.enum(ROOT_PURPOSES).optional();
@@ -60,7 +58,10 @@ export const publicRootsRouter = router({
           expected: line(64).optional(),
           reason: optionalReason,
         })
-        .refine((input) => input.dryRun || input.reason !== '', { path: ['reason'], message: 'is required' }),
+        .refine((input) => input.dryRun || input.reason !== '', {
+          path: ['reason'],
+          message: FIELD_MESSAGES.required,
+        }),
     )
     .mutation(forwardTo((services) => services.publicRoots.update)),
 

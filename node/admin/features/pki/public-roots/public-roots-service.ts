@@ -36,9 +36,6 @@ import { tlsRootsPublisher } from './publish-tls-roots.ts';
 import { downloadList, readRoots } from './root-lists.ts';
 import { currentStore, distrustedIn, markForApproval, recordedStore, shippedUpdate } from './root-stores.ts';
 
-const NOT_LISTED =
-  'There is no such public root in the current lists. To stop trusting a root that Mozilla has removed, delete it from your TLS CA files, and distrust any imported copy in the certificate list.';
-
 export interface PublicRootRow {
   /** `smime/<sha256 hex>` or `tls/<sha256 hex>` of its certificate. */
   readonly id: string;
@@ -154,7 +151,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
         candidates.push({ ...root, id: `${purpose}/${root.sha256}`, recipients: [], purpose });
       }
     }
-    const root = resolveShortId(id, candidates, NOT_LISTED);
+    const root = resolveShortId(id, candidates, 'roots.notListed');
     const twin = candidates.find(
       ({ purpose, publicKeySha256 }) => purpose !== root.purpose && publicKeySha256 === root.publicKeySha256,
     );
@@ -165,13 +162,13 @@ export function publicRootsService(deps: PublicRootsDeps) {
 
   async function listFor({ file, purpose = 'smime' }: UpdateRequest): Promise<RootList> {
     const { enabled, url } = recordedStore(models, purpose).settings;
-    if (!enabled) throw new AdminRefusal('not-allowed', 'Public roots are turned off. Turn them on first.');
+    if (!enabled) throw new AdminRefusal('not-allowed', 'roots.off');
     if (file) {
       const asOf = Math.min(Math.floor(file.modifiedAtMs ?? Infinity), nowMs());
       const roots = readRoots(Buffer.from(file.base64, 'base64'), purpose);
       return { origin: { kind: 'file', name: file.name, asOf }, roots };
     }
-    if (url === null) throw new AdminRefusal('not-allowed', 'Downloads are turned off. Update from a file.');
+    if (url === null) throw new AdminRefusal('not-allowed', 'roots.downloadsOff');
     return downloadList(deps.fetch, url, purpose, nowMs()).catch(throwRefusal);
   }
 
@@ -231,7 +228,7 @@ export function publicRootsService(deps: PublicRootsDeps) {
       const content = list.roots.map(({ sha256, distrustAfter }) => `${sha256} ${distrustAfter}`).sort();
       const digest = createHash('sha256').update(content.join()).digest('hex');
       if ((request.expected ?? digest) !== digest)
-        throw new AdminRefusal('conflict', 'The list has changed since the preview. Preview it again.');
+        throw new AdminRefusal('conflict', 'roots.changedSincePreview');
       const concerns = concernsAbout(store, list);
       const losingTrust = purpose === 'smime' ? countLosingTrust(models, list, nowMs()) : 0;
       const applied = !request.dryRun && (request.force || concerns.length === 0);
@@ -251,8 +248,9 @@ export function publicRootsService(deps: PublicRootsDeps) {
       if (trust === 'trusted') {
         const refused = imported.find((item) => item.trust === 'distrusted' || item.status === 'revoked');
         if (refused) {
-          const text = `This CA is distrusted or revoked in the certificate list, as smime/${refused.facts.sha256.slice(0, 16)}.`;
-          throw new AdminRefusal('not-allowed', text);
+          throw new AdminRefusal('not-allowed', 'roots.distrustedInList', {
+            id: refused.facts.sha256.slice(0, 16),
+          });
         }
       }
       const type = trust === 'trusted' ? 'TrustPublicRoot' : 'DistrustPublicRoot';

@@ -1,9 +1,11 @@
 /** The sources of the public root lists: the snapshot that ships with the program, a file and a download. */
+
 import { toBase64Url } from '#domain/kernel/canonical-json.ts';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import type { PublicRoot, RootList, RootPurpose } from '#domain/pki/certificates/public-roots.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { textOf } from '#node/admin/server/api/read-table.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { readCertificate } from '#node/formats/crypto/x509/certificate.ts';
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
@@ -28,20 +30,16 @@ export function parseRoots(entries: readonly ListEntry[], purpose: RootPurpose):
     if (certificate instanceof X509Error) throw malformedAt(line, certificate.message);
     const { sha256, publicKeySha256, extensions, notBeforeMs: notBefore, notAfterMs: notAfter } = certificate;
     const isVersion1Root = certificate.isSelfIssued && !extensions.basicConstraints && !extensions.keyUsage;
-    if (!isCa(certificate) && !isVersion1Root) throw malformedAt(line, 'this is not a CA certificate');
+    if (!isCa(certificate) && !isVersion1Root) throw malformedAt(line, refusalText('roots.notCa'));
     if (roots.has(sha256) && roots.get(sha256)?.distrustAfter !== distrustAfter)
-      throw malformedAt(line, 'this root is listed twice, with different distrust dates');
+      throw malformedAt(line, refusalText('roots.listedTwice'));
     const names = { sha256, subject: nameText(certificate.subject), publicKeySha256 };
     roots.set(sha256, { ...names, der: toBase64Url(der), notBefore, notAfter, distrustAfter });
   }
   const all = [...roots.values()];
   if (all.length === 0)
-    throw new AdminRefusal(
-      'malformed',
-      `The list contains no root for ${purpose === 'tls' ? 'TLS' : 'email'}.`,
-    );
-  if (JSON.stringify(all).length > ROOTS_CHARS_MAX)
-    throw new AdminRefusal('malformed', 'The list contains too many roots.');
+    throw new AdminRefusal('malformed', purpose === 'tls' ? 'roots.noTlsRoot' : 'roots.noEmailRoot');
+  if (JSON.stringify(all).length > ROOTS_CHARS_MAX) throw new AdminRefusal('malformed', 'roots.tooMany');
   return all;
 }
 
@@ -89,6 +87,6 @@ export async function downloadList(
   const limits = { timeoutMs: MINUTE_MS, bytesMax: LIST_BYTES_MAX };
   const result = await fetch.get({ url, redirects: 'no-downgrade', ...limits });
   if (result.kind !== 'ok')
-    throw new AdminRefusal('not-allowed', `The root list cannot be downloaded: ${result.detail}.`);
+    throw new AdminRefusal('not-allowed', 'roots.downloadFailed', { detail: result.detail });
   return { origin: { kind: 'download', name: url, asOf: nowMs }, roots: readRoots(result.bytes, purpose) };
 }

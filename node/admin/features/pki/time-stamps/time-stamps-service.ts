@@ -65,7 +65,7 @@ export function timeStampsService(deps: Deps) {
     if (name === null) return null;
     if (password === undefined) {
       if (known?.name === name) return known;
-      throw new AdminRefusal('not-allowed', "Enter this user's password as well.");
+      throw new AdminRefusal('not-allowed', 'input.passwordMissing');
     }
     return { name, password: await sealPassword(keys, password).catch(throwRefusal) };
   }
@@ -91,7 +91,7 @@ export function timeStampsService(deps: Deps) {
     /** Requests a time stamp from a configured server, as for a message, and discards it. */
     async try({ url }: { url: string }): Promise<TimeStampTrial> {
       const server = serverOf(url);
-      if (!server) throw new AdminRefusal('unknown', 'There is no such time stamp server.');
+      if (!server) throw new AdminRefusal('unknown', 'timeStamps.noServer');
       const startedMs = performance.now();
       const result = await requestTimeStamp(deps, server, randomBytes(32)).catch(throwRefusal);
       if (result.kind === 'failed') return { ok: false, why: result.why };
@@ -105,17 +105,14 @@ export function timeStampsService(deps: Deps) {
 function normaliseUrl(text: string): string {
   const parsed = URL.parse(text.trim());
   if (parsed && /^https?:$/.test(parsed.protocol) && !parsed.username && !parsed.password) return parsed.href;
-  throw new AdminRefusal(
-    'malformed',
-    'The URL must begin with https:// or http:// and must not contain a password.',
-  );
+  throw new AdminRefusal('malformed', 'timeStamps.invalidUrl');
 }
 
 function certificatesIn(file: TimeStampServerChange['trusted']): string[] {
   if (!file) return [];
   const certificates = certificatesInFile(Buffer.from(file.base64, 'base64'));
   if (certificates.length > 0) return certificates.map(({ der }) => toBase64Url(der));
-  throw new AdminRefusal('malformed', 'The file contains no certificate.');
+  throw new AdminRefusal('malformed', 'input.noCertificate');
 }
 
 function rowOf({ url, user, policy, trusted }: TimeStampServer): TimeStampServerRow {

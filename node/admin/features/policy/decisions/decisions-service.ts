@@ -191,11 +191,10 @@ export function decisionsService(deps: DecisionsDeps) {
     /** The access is recorded in the message's trace. */
     async replay({ spoolId }: { spoolId: string }, by: Actor): Promise<Replay> {
       const { mail } = await deps.traces.get(spoolId);
-      if (!mail) throw new AdminRefusal('unknown', 'There is no message with this ID.');
-      if (!mail.decision)
-        throw new AdminRefusal('not-allowed', 'No decision has been made about this message yet.');
+      if (!mail) throw new AdminRefusal('unknown', 'policy.noMessage');
+      if (!mail.decision) throw new AdminRefusal('not-allowed', 'policy.notDecided');
       if ([mail.sender ?? '', ...mail.decision.recipients.map(({ recipient }) => recipient)].some(isStandIn))
-        throw new AdminRefusal('not-allowed', "The record of this decision was erased with a person's data.");
+        throw new AdminRefusal('not-allowed', 'policy.recordErased');
       const { found, silent } = await recordsOf(mail, deps.queryGateways);
       const access = { event: 'replayed', atMs: by.atMs, spoolId, by: by.actor } satisfies AccessRecord;
       deps.journal.write(access);
@@ -250,8 +249,8 @@ export function decisionsService(deps: DecisionsDeps) {
       const { mailsMax, days } = request;
       const owner = ownerOf(request);
       const { published, draft, version } = policy.of(owner);
-      if (!draft) throw new AdminRefusal('unknown', 'There is no draft.');
-      if (!published && !policy.published) throw new AdminRefusal('unknown', 'No rules are published.');
+      if (!draft) throw new AdminRefusal('unknown', 'policy.noDraft');
+      if (!published && !policy.published) throw new AdminRefusal('unknown', 'policy.notPublished');
       const sinceMs = deps.nowMs() - days * DAY_MS;
       const responses = await deps.queryGateways(
         { ask: 'try-draft', ...(owner !== null && { organisation: owner }), version, mailsMax, sinceMs },

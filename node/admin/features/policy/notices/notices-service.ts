@@ -16,6 +16,7 @@ import {
 import { FIRST_ORGANISATION } from '#domain/users/organisation.ts';
 import { addressOf } from '#node/admin/features/users/users/parse-address.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { noticeMail } from '#node/mail/protect/notices/send-notice.ts';
 import { systemMailCopy, systemMailSigner } from '#node/mail/protect/notices/system-mail.ts';
@@ -27,13 +28,13 @@ import { type NoticePreview, type NoticePreviewRequest, noticePreview, sampleOf 
 function requireValid(template: NoticeTemplate): void {
   const [first] = noticeProblems(template);
   if (!first) return;
-  const [required, ...others] = NOTICE_PLACEHOLDERS[first.kind].map((word) => `{${word}}`);
-  const allowed = [...(first.field === 'text' ? [required] : []), ...others].join(', ') || 'none';
-  const why =
-    first.problem === 'missing'
-      ? 'is missing from the text'
-      : `is not a placeholder of the ${first.field}, which allows ${allowed}`;
-  throw new AdminRefusal('malformed', `${first.language}, ${first.kind}: {${first.word}} ${why}.`);
+  const { language, kind, field, word } = first;
+  if (first.problem === 'missing')
+    throw new AdminRefusal('malformed', 'notices.placeholderMissing', { language, kind, word });
+  const [required, ...others] = NOTICE_PLACEHOLDERS[kind].map((name) => `{${name}}`);
+  const allowed =
+    [...(field === 'text' ? [required] : []), ...others].join(', ') || refusalText('notices.noPlaceholders');
+  throw new AdminRefusal('malformed', 'notices.placeholderUnknown', { language, kind, word, field, allowed });
 }
 
 export type NoticesService = ReturnType<typeof noticesService>;
@@ -53,7 +54,7 @@ export function noticesService(deps: ServiceDeps) {
   function templateDomain(text: string): string {
     const domain = text === ALL_DOMAINS ? text : canonicalDomain(text);
     if (domain === null || (domain !== ALL_DOMAINS && !people.domainOf(`x@${domain}`)))
-      throw new AdminRefusal('unknown', `${text} is not one of your mail domains.`);
+      throw new AdminRefusal('unknown', 'domains.unknown', { domain: text });
     return domain;
   }
 
@@ -62,8 +63,7 @@ export function noticesService(deps: ServiceDeps) {
     const first = [...people.domains()].find(
       ({ domain }) => people.organisationOf(`@${domain}`) === FIRST_ORGANISATION,
     );
-    if (!first)
-      throw new AdminRefusal('unknown', 'Add a mail domain first: the test message needs a sender.');
+    if (!first) throw new AdminRefusal('unknown', 'notices.needsDomain');
     return first.domain;
   }
 
@@ -91,8 +91,7 @@ export function noticesService(deps: ServiceDeps) {
       by: Actor,
     ): Promise<void> {
       const { kind, language } = request;
-      if (kind === 'body')
-        throw new AdminRefusal('malformed', 'The verification banner is not an email of its own.');
+      if (kind === 'body') throw new AdminRefusal('malformed', 'notices.bannerIsNoEmail');
       requireValid(request.template);
       const to = addressOf(typed);
       const chosen = templateDomain(request.domain);

@@ -31,7 +31,7 @@ export function recordReader({ decisions, decisionsPublicKey, keysDecisionsSocke
     async run<Name extends keyof RecordJobs>(name: Name, params: RecordJobs[Name][0]) {
       const result = await lock.run(() => pool.run({ do: name, params } as RecordJob, 'alone'));
       if (result.kind === 'done') return result.report as RecordJobs[Name][1];
-      throw new AdminRefusal('unavailable', `The decision records cannot be read: ${result.reason}`);
+      throw new AdminRefusal('unavailable', 'policy.recordsUnreadable', { detail: result.reason });
     },
     stop: () => pool.stop(),
   };

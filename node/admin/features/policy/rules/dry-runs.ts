@@ -3,6 +3,7 @@
 import { sourcesFor } from '#domain/pki/partners/key-search.ts';
 import { formatReason } from '#domain/policy/reasons.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { lazyDocumentProcesses } from '#node/formats/inspection/lazy-processes.ts';
 import { MESSAGE_MS_MAX } from '#node/formats/inspection/limits.ts';
@@ -40,15 +41,12 @@ export function dryRuns(onLookup: CallMain, hostname: string, nowMs: () => numbe
     /** Rejects with `AdminRefusal` if the message cannot be tested. */
     async run(mail: DryRunMail | DryRunFile, candidate: CandidateRuleSet) {
       const result = await pool.run({ mail, tried: candidate, hostname, atMs: nowMs() }, 'alone');
-      if (result.kind === 'later') throw new AdminRefusal('unavailable', result.reason);
+      if (result.kind === 'later') throw new AdminRefusal('unavailable', quotedText(result.reason));
       if (result.kind === 'crashed')
-        throw new AdminRefusal(
-          'malformed',
-          `Processing would fail, and the message would be retried and then quarantined: ${result.reason}`,
-        );
+        throw new AdminRefusal('malformed', 'policy.processingFails', { detail: result.reason });
       if (result.report.kind === 'refused') {
-        const why = result.report.reason;
-        throw new AdminRefusal('malformed', formatReason(why), why);
+        const messageCode = result.report.reason;
+        throw new AdminRefusal('malformed', { message: formatReason(messageCode), messageCode });
       }
       return result.report;
     },

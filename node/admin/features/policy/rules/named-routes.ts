@@ -23,10 +23,7 @@ export const routeNamesFor = ({ send }: Settings, owner: string | null): string[
 export function requireKnownRoutes(ruleSet: RuleSet, names: readonly string[]): void {
   const unknown = routesIn(ruleSet).find(({ via }) => !names.includes(via));
   if (unknown)
-    throw new AdminRefusal(
-      'not-allowed',
-      `The rule '${unknown.rule}' uses the route '${unknown.via}', but there is no such route for this rule set. Add it to send.routes first.`,
-    );
+    throw new AdminRefusal('not-allowed', 'policy.unknownRoute', { rule: unknown.rule, route: unknown.via });
 }
 
 export const routeAlerts =

@@ -17,6 +17,7 @@ import de from '#locales/de/conditions.json' with { type: 'json' };
 import en from '#locales/en/conditions.json' with { type: 'json' };
 import nl from '#locales/nl/conditions.json' with { type: 'json' };
 import { base64Input } from '#node/admin/server/api/file-input.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   actorOf,
   change,
@@ -190,8 +191,7 @@ export const policyRouter = router({
               encryptUnreadable: input.encryptUnreadable,
             });
       if (book !== null) return { book };
-      const message =
-        'The rule set already has a rule of that name. Edit that rule, or give the new one another name.';
+      const { message } = refusalText('policy.ruleNameTaken');
       throw new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
     }),
 

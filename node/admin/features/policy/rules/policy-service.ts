@@ -58,10 +58,7 @@ export function policyService(deps: ServiceDeps, dryRuns: Pick<DryRuns, 'run'>) 
   const streamAtVersion = (organisation: string | undefined, version: number): string => {
     const owner = resolveOwner(organisation);
     if (version !== policy.of(owner).version) {
-      throw new AdminRefusal(
-        'conflict',
-        'Someone else has changed the rules in the meantime. Review them again.',
-      );
+      throw new AdminRefusal('conflict', 'policy.rulesChanged');
     }
     return ruleSetStream(owner);
   };
@@ -164,12 +161,10 @@ async function explain(
   const { policy } = deps.models;
   const saved = policy.of(owner);
   const ruleSet = (which === 'draft' ? saved.draft : (saved.published ?? policy.published))?.book;
-  if (!ruleSet)
-    throw new AdminRefusal('unknown', which === 'draft' ? 'There is no draft.' : 'There are no rules.');
+  if (!ruleSet) throw new AdminRefusal('unknown', which === 'draft' ? 'policy.noDraft' : 'policy.noRules');
   const { sizeBytesMax } = { ...deps.settings.receive, ...deps.models.connectionPolicy.limits };
   if ('sizeBytes' in mail && mail.sizeBytes > sizeBytesMax) {
-    const message = `The gateway accepts messages of up to ${sizeBytesMax} bytes.`;
-    throw new AdminRefusal('not-allowed', message);
+    throw new AdminRefusal('not-allowed', 'policy.messageTooLarge', { max: sizeBytesMax });
   }
   const sender = mail.sender === '' ? '' : addressOf(mail.sender);
   const recipients = [...new Set(mail.recipients.map(addressOf))];
@@ -187,7 +182,7 @@ async function explain(
   const { author } = outcome;
   // How another organisation would handle the message is confidential.
   if (isScoped && outcome.recipients.some((item) => item.organisation !== owner))
-    throw new AdminRefusal('unknown', "Your organisation's rules do not apply to this message.");
+    throw new AdminRefusal('unknown', 'policy.otherOrganisation');
   return outcome.recipients.map(({ signs, decision }) => {
     if (!signs || author === null || people.mayHaveSeat(author)) return decision;
     // The pipeline would discover this when it looks for signing keys.
@@ -220,5 +215,5 @@ export async function ruleSetAt(ledger: Pick<LedgerPort, 'read'>, position: stri
   const isRules = event?.stream === RULE_SET_STREAM || event?.stream.startsWith(`${RULE_SET_STREAM}/`);
   const change = event && isRules ? decodeEvent<RuleSetEvent>(ruleSetDecider, event) : null;
   if (change?.type === 'RuleBookPublished') return change.book;
-  throw new AdminRefusal('unavailable', `No rules were published at position ${position} of the event log.`);
+  throw new AdminRefusal('unavailable', 'policy.noneAtPosition', { position });
 }

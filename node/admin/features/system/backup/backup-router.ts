@@ -1,6 +1,8 @@
 /** Procedures for backups and the support bundle. */
+
 import { z } from 'zod';
 import { BACKUP_INTERVALS_HOURS } from '#domain/admin/backup/backup-plan.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { dataExport } from '#node/admin/server/api/procedure-meta.ts';
 import {
   actorOf,
@@ -22,8 +24,8 @@ const target = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('s3'),
     url: line(500).min(1),
-    region: z.string().regex(/^[\w-]{1,60}$/, 'a region such as eu-central-1'),
-    accessKeyId: z.string().regex(/^[!-+\--.0-~]{1,200}$/, 'an access key ID'),
+    region: z.string().regex(/^[\w-]{1,60}$/, FIELD_MESSAGES.region),
+    accessKeyId: z.string().regex(/^[!-+\--.0-~]{1,200}$/, FIELD_MESSAGES.accessKeyId),
     secretKey: z.string().min(1).max(500).optional(),
     trust: trustedAuthorities.optional(),
   }),

@@ -41,11 +41,7 @@ export class BackupRunner {
   }
 
   async start(by: Actor): Promise<{ name: string }> {
-    if (this.#running)
-      throw new AdminRefusal(
-        'conflict',
-        'A backup of this gateway is already running. Wait for it to finish.',
-      );
+    if (this.#running) throw new AdminRefusal('conflict', 'backup.running');
     const started = this.#begin(by);
     this.#running = started
       .then(
@@ -73,11 +69,7 @@ export class BackupRunner {
     const [{ node }] = await Promise.all([deps.ledger.identity(), awaitReadModels(deps)]).catch(throwRefusal);
     const { backups } = deps.models;
     const plan = backups.planned?.plan;
-    if (!plan)
-      throw new AdminRefusal(
-        'not-allowed',
-        'Set up backups first: they need a public key and a destination.',
-      );
+    if (!plan) throw new AdminRefusal('not-allowed', 'backup.notSetUp');
     let madeAtMs = by.atMs; // Backup names have a resolution of one second.
     while (backups.runs.some((run) => run.name === backupName(node, madeAtMs))) madeAtMs += SECOND_MS;
     const name = backupName(node, madeAtMs);

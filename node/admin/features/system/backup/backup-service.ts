@@ -1,4 +1,5 @@
 /** Backups for the admin server. The plan and history come from the read models; new backups go through the runner. */
+
 import { existsSync, realpathSync } from 'node:fs';
 import { isAbsolute, resolve } from 'node:path';
 import {
@@ -16,6 +17,7 @@ import { s3Address } from '#node/admin/backup/stores/s3-store.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import type { GatewayStatus } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import {
   awaitReadModels,
@@ -36,7 +38,7 @@ interface Deps extends ServiceDeps {
 }
 
 function refuse(error: Error): never {
-  throw error instanceof BackupError ? new AdminRefusal('not-allowed', error.message) : toRefusal(error);
+  throw error instanceof BackupError ? new AdminRefusal('not-allowed', quotedText(error)) : toRefusal(error);
 }
 
 export type BackupService = ReturnType<typeof backupService>;
@@ -83,10 +85,7 @@ async function setPlan(deps: Deps, change: BackupPlanChange, by: Actor): Promise
   for (const key of keys) {
     // Do not quote the key in the error: it may be the private one.
     if (!(await isAgePublicKey(key))) {
-      throw new AdminRefusal(
-        'malformed',
-        'One of the keys is not an age public key, which begins with age1 and has 62 characters. Never enter the private key.',
-      );
+      throw new AdminRefusal('malformed', 'backup.invalidKey');
     }
   }
   await awaitReadModels(deps);

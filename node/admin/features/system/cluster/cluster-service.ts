@@ -9,6 +9,7 @@ import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { withApproval } from '#node/admin/features/access/approvals/require-approval.ts';
 import { type Actor, AdminRefusal, type RefusalCode } from '#node/admin/server/api/admin-request.ts';
 import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
@@ -64,7 +65,7 @@ export function clusterService(
   const mapErrors = <T>(work: Promise<T>): Promise<T> =>
     work.catch((error: Error & { code?: string }) => {
       const code = CODES[error.code ?? ''];
-      throw code ? new AdminRefusal(code, error.message) : toRefusal(error);
+      throw code ? new AdminRefusal(code, quotedText(error)) : toRefusal(error);
     });
 
   const { departureOf, ...leaving } = departures(deps, cluster, others);

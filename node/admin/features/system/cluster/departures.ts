@@ -42,18 +42,14 @@ export function departures(
   async function memberOf(request: string): Promise<ClusterMember & { readonly isSelf: boolean }> {
     const { members, self } = await cluster.view();
     const member = members.find(({ node, name }) => node === request || name === request);
-    if (!member)
-      throw new AdminRefusal('unknown', 'There is no such member. List the members with: sealgate cluster');
+    if (!member) throw new AdminRefusal('unknown', 'cluster.noMember');
     return { ...member, isSelf: member.node === self };
   }
 
   async function stateOf({ node, name }: Pick<ClusterMember, 'node' | 'name'>): Promise<DrainState> {
     const state = await others.drain(node);
     if (state !== null) return state;
-    throw new AdminRefusal(
-      'unavailable',
-      `${name} is not responding, so its messages cannot be handed over now.`,
-    );
+    throw new AdminRefusal('unavailable', 'cluster.cannotHandOver', { gateway: name });
   }
 
   return {

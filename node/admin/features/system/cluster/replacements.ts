@@ -1,9 +1,11 @@
 /** Plans, requests and monitors the replacement of a cluster member. */
+
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
 import { rolesAfterRemoval } from '#domain/cluster/voters.ts';
 import { foldStream } from '#domain/kernel/decider.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import {
@@ -72,16 +74,13 @@ export function replacements(deps: ServiceDeps, readStatus: () => Promise<BaseSt
 
 function requireReplaceable({ members, writable, reason }: BaseStatus, request: string): ClusterMemberRow {
   const target = members.find(({ node, name }) => node === request || name === request);
-  if (!target)
-    throw new AdminRefusal('unknown', 'There is no such member. List the members with: sealgate cluster');
-  if (target.isSelf)
-    throw new AdminRefusal('not-allowed', `Run this on another gateway: this one is ${target.name}.`);
+  if (!target) throw new AdminRefusal('unknown', 'cluster.noMember');
+  if (target.isSelf) throw new AdminRefusal('not-allowed', 'cluster.runElsewhere', { gateway: target.name });
   if (writable) {
     // The new member would join as a follower, with no voter left to promote it.
     const isNeeded = rolesAfterRemoval(members, target, true) === 'only-voter';
-    if (isNeeded) throw new AdminRefusal('not-allowed', refusedBecause('only-voter').message);
+    if (isNeeded) throw new AdminRefusal('not-allowed', quotedText(refusedBecause('only-voter')));
     return target;
   }
-  const recover = 'If the quorum is lost, run: sealgate cluster recover';
-  throw new AdminRefusal('not-writable', `Changes cannot be saved: ${reason}. ${recover}`);
+  throw new AdminRefusal('not-writable', 'cluster.notWritable', { detail: reason });
 }

@@ -53,15 +53,15 @@ export function switchovers(
     if (running && running.node !== to.node) throw refusedBecause('switchover-running');
     if (running || to.role === 'voter') return { ...names, state: running ? 'running' : 'done' };
     if (!view.quorum) {
-      throw new AdminRefusal(
-        'not-writable',
-        `A switchover needs both gateways, and no changes can be made now: ${view.reason}. If ${from.name} is permanently lost: sealgate cluster recover`,
-      );
+      throw new AdminRefusal('not-writable', 'cluster.switchoverNeedsBoth', {
+        detail: view.reason,
+        gateway: from.name,
+      });
     }
     const absent = members.find(({ alive }) => !alive);
-    if (absent) throw new AdminRefusal('not-allowed', `${absent.name} is not responding. Start it first.`);
+    if (absent) throw new AdminRefusal('not-allowed', 'cluster.startFirst', { gateway: absent.name });
     if (to.version !== from.version || to.reads !== from.reads)
-      throw new AdminRefusal('not-allowed', 'The gateways run different releases. Finish the upgrade first.');
+      throw new AdminRefusal('not-allowed', 'cluster.mixedReleases');
     const state = await loadState(ledger, clusterDecider, CLUSTER_STREAM);
     const decision = clusterDecider.decide({ type: 'BeginSwitchover', to: to.node, at: 0 }, state);
     if (decision.kind === 'refused') throw refusedBecause(decision.refusal);

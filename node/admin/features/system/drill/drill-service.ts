@@ -29,7 +29,7 @@ import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { type OthersClient, PEER_ACTION_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 import { type DrillFacts, drillEndpoints, drillFacts, note } from './drill-facts.ts';
 import { endpointText, ROUND_TIMING, runRound } from './drill-round.ts';
-import { describeNote } from './drill-texts.ts';
+import { obstacleText } from './drill-texts.ts';
 import { type Endpoint, type KnownGateway, probe } from './probe.ts';
 
 const RETURN_TIMEOUT_MS = 60_000; // Longer than a round's run level lasts.
@@ -233,7 +233,7 @@ export function failoverDrill(
       willRecord(deps, 'FailoverDrillFinished');
       const { gateways, endpoints, untested, obstacles } = await plan(request);
       const [obstacle] = current?.state === 'running' ? [note('running')] : obstacles;
-      if (obstacle) throw new AdminRefusal('not-allowed', describeNote(obstacle));
+      if (obstacle) throw new AdminRefusal('not-allowed', obstacleText(obstacle));
       current = {
         id: randomUUID(),
         startedAtMs: Date.now(),

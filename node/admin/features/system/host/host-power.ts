@@ -38,8 +38,6 @@ export async function powerState(
   return { power: trials ? 'available' : 'disabled', isNeededForMajority: isNeededForMajority(view) };
 }
 
-const refusal = (text: string): AdminRefusal => new AdminRefusal('not-allowed', text);
-
 /** Resolves once systemd has accepted the request. `inProgress` counts the messages that draining waits for. */
 export async function changePower(
   deps: PowerDeps,
@@ -48,21 +46,15 @@ export async function changePower(
   inProgress: () => Promise<number>,
 ): Promise<void> {
   const { daemon, layout } = deps;
-  if (daemon === null)
-    throw refusal('Only the disk image and the Debian package can reboot or shut down their host.');
+  if (daemon === null) throw new AdminRefusal('not-allowed', 'host.powerUnsupported');
   const trials = await daemon.trials().catch(() => null);
-  if (trials === null)
-    throw refusal(
-      'The privileged service is not running. On the host, run: systemctl enable --now sealgate-network',
-    );
-  if (trials.trial) throw refusal('A network change is waiting for confirmation. Keep it or undo it first.');
+  if (trials === null) throw new AdminRefusal('not-allowed', 'host.serviceNotRunning');
+  if (trials.trial) throw new AdminRefusal('not-allowed', 'host.networkChangePending');
   if (!force && isNeededForMajority(await deps.membership()))
-    throw refusal(
-      'Without this gateway the cluster may have no majority, and could not save changes or create keys. Bring the other members back first, or force the action.',
-    );
+    throw new AdminRefusal('not-allowed', 'host.neededForMajority');
   const before = readRunLevel(layout);
-  if (before?.untilMs !== undefined) throw refusal('A failover drill is running. Wait for it to finish.');
-  if (before?.power) throw refusal('This gateway is already about to reboot or shut down.');
+  if (before?.untilMs !== undefined) throw new AdminRefusal('not-allowed', 'host.drillRunning');
+  if (before?.power) throw new AdminRefusal('not-allowed', 'host.powerPending');
   const origin = { sinceMs: Date.now(), actor: by.actor, reason: by.reason };
   // A level that an operator has set stays, also after the reboot.
   const drains = (before?.level ?? 'running') === 'running';
@@ -81,6 +73,6 @@ export async function changePower(
     await daemon.power({ action });
   } catch (error) {
     if (drains && !isCancelled()) writeRunLevel(layout, { level: 'running', ...origin });
-    throw refusal(`The ${action} was cancelled: ${(error as Error).message}`);
+    throw new AdminRefusal('not-allowed', 'host.powerCancelled', { action, cause: error as Error });
   }
 }

@@ -1,10 +1,12 @@
 /** The state of this host, and operators' actions on it. */
+
 import { existsSync, readdirSync } from 'node:fs';
 import { availableParallelism, freemem, loadavg, totalmem, uptime } from 'node:os';
 import type { RunLevel } from '#domain/admin/system/machine-events.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type Alert, type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { lastHolder } from '#node/host/supervisor/process-lock.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
@@ -72,20 +74,18 @@ async function setRunLevel(deps: RecordDeps, level: RunLevel, by: Actor): Promis
   const before = readRunLevel(layout);
   if ((before?.level ?? 'running') === level && before?.untilMs === undefined && !before?.power) return;
   if (level === 'stopped' && readCounts(layout.shadowCounts)?.leaving)
-    throw new AdminRefusal(
-      'not-allowed',
-      'This gateway is draining, which it cannot do while stopped. Cancel the drain on the Cluster page first.',
-    );
+    throw new AdminRefusal('not-allowed', 'host.draining');
   writeRunLevel(layout, { level, sinceMs: Date.now(), actor: by.actor, reason: by.reason });
   await recordAction(deps, { type: 'RunLevelSet', level }, by);
 }
 
 async function restart(deps: RecordDeps, name: ProcessName, by: Actor): Promise<void> {
   const result = await supervisorClient(deps.layout).restart(name);
-  if (result.kind !== 'done') throw new AdminRefusal('not-allowed', result.problem);
+  if (result.kind !== 'done') throw new AdminRefusal('not-allowed', quotedText(result.problem));
   await recordAction(deps, { type: 'ProcessRestarted', process: name }, by);
   const [failed] = result.failed;
-  if (failed) throw new AdminRefusal('not-allowed', `The process ${name} did not restart. ${failed.problem}`);
+  if (failed)
+    throw new AdminRefusal('not-allowed', 'host.restartFailed', { process: name, detail: failed.problem });
 }
 
 const UNRECORDED_MS = 60_000; // Longer than an election in the cluster, or a restart of the `ledger`.

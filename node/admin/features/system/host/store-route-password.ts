@@ -12,13 +12,10 @@ export function storeRoutePassword(deps: RecordDeps, request: RoutePassword, by:
   const { host, otherHosts = [], port, tls, user, password } = request;
   const { data, send } = deps.settings;
   if ([host, ...otherHosts].some((name) => /^\s*mx:/i.test(name) || parseHost(name) === null))
-    throw new AdminRefusal('malformed', 'A route with a password needs the name or address of a server.');
+    throw new AdminRefusal('malformed', 'host.routeNeedsServer');
   const route = { domain: '*', host, otherHosts, port, tls, user };
   if (send.credentials?.some((row) => isDeepStrictEqual(passwordTarget(row), passwordTarget(route))))
-    throw new AdminRefusal(
-      'not-allowed',
-      'The password for this server is set by send.credentials in sealgate.yaml. Change it on the host.',
-    );
+    throw new AdminRefusal('not-allowed', 'host.passwordInFile');
   writeDurable(storedPasswordFile(data, route), password);
   return recordAction(deps, { type: 'RoutePasswordSet', host, user }, by);
 }

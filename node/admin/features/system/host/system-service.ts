@@ -7,6 +7,7 @@ import type { StatusService } from '#node/admin/features/monitoring/status/statu
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
 import { isProcessEnabled } from '#node/host/supervisor/process-table.ts';
@@ -124,11 +125,10 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       willRecord(deps, EVENTS[request.act]);
       if (gateway === undefined || gateway === settings.node) return runLocally(request, by);
       const found = (await otherGateways()).find(({ name }) => name === gateway);
-      if (!found) throw new AdminRefusal('unknown', `There is no gateway ${gateway}.`);
+      if (!found) throw new AdminRefusal('unknown', 'cluster.noGateway', { gateway });
       const response = await runRemotely(found.node, request, by);
-      const noResponseText = `${gateway} did not respond. The command may still have run: check that gateway's status, or use its own admin UI.`;
-      const problem = response === null ? noResponseText : response.refused;
-      if (problem !== undefined) throw new AdminRefusal('not-allowed', problem);
+      if (response === null) throw new AdminRefusal('not-allowed', 'host.gatewayNotResponding', { gateway });
+      if (response.refused !== undefined) throw new AdminRefusal('not-allowed', quotedText(response.refused));
     },
     /** Stores it on every gateway. `missingOn` names those that did not confirm it, such as older versions. */
     async setRoutePassword(
@@ -136,8 +136,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       by: Actor,
     ): Promise<{ readonly missingOn: readonly string[] }> {
       const view = await membership();
-      if (view === 'unknown')
-        throw new AdminRefusal('unavailable', 'The members of the cluster are unknown. Try again.');
+      if (view === 'unknown') throw new AdminRefusal('unavailable', 'cluster.membersUnknown');
       willRecord(deps, EVENTS['route-password']);
       const request = { act: 'route-password', ...password } as const;
       await runLocally(request, by);

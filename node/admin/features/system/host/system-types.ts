@@ -1,6 +1,8 @@
 /** Hosts in the admin API: state, run level, processes and log level. */
+
 import { z } from 'zod';
 import { POWER_ACTIONS, RUN_LEVELS } from '#domain/admin/system/machine-events.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { PROCESS_NAMES, type ProcessName } from '#node/host/supervisor/process-table.ts';
 import { routeSettings } from '#node/platform/config/send-settings.ts';
 import { LOG_LEVELS, type SetLogLevel } from '#node/platform/levels/log-level.ts';
@@ -27,7 +29,7 @@ export const powerRequest = z.strictObject({
 export const routePasswordRequest = routeSettings.pick({ otherHosts: true, port: true, tls: true }).extend({
   host: z.string().min(1).max(300),
   user: z.string().min(1).max(320),
-  password: z.string().regex(/^[^\0\r\n]{1,1000}$/, 'one line of at most 1000 characters'),
+  password: z.string().regex(/^[^\0\r\n]{1,1000}$/, FIELD_MESSAGES.longLine),
 });
 export type RoutePassword = z.infer<typeof routePasswordRequest>;
 

@@ -1,14 +1,19 @@
 /** Reads and records the settings in the event log (domain/admin/settings/log-settings.ts). */
 import type { Setting } from '#domain/kernel/setting.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
-import { recordSetting, type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import {
+  type DeciderRefusal,
+  recordSetting,
+  type ServiceDeps,
+  throwRefusal,
+} from '#node/admin/server/api/service-deps.ts';
 import { loadSetting } from '#node/storage/ledger/execute.ts';
 
 export function logSettingsService(deps: ServiceDeps) {
   return {
     get: <Value>(setting: Setting<Value>): Promise<Value> =>
       loadSetting(deps.ledger, setting).catch(throwRefusal),
-    set: <Value>(setting: Setting<Value>, value: Value, by: Actor): Promise<void> =>
+    set: <Value>(setting: Setting<Value, DeciderRefusal>, value: Value, by: Actor): Promise<void> =>
       recordSetting(deps, setting, value, by),
   };
 }

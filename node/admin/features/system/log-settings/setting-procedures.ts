@@ -1,4 +1,5 @@
 /** Derives the procedures that the settings in the event log declare, and adds each to the router of its topic. */
+
 import type {
   AnyTRPCProcedure,
   AnyTRPCRouter,
@@ -19,6 +20,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import type { Exposure, ProcedureMeta } from '#node/admin/server/api/procedure-meta.ts';
+import type { DeciderRefusal } from '#node/admin/server/api/service-deps.ts';
 import { actorOf, change, optionalReason, read, reason } from '#node/admin/server/api/trpc.ts';
 
 type Access = Pick<ProcedureMeta, 'access' | 'roles' | 'alsoIn'>;
@@ -26,7 +28,7 @@ type Read = ReadProcedure & Access;
 type Change = ChangeProcedure & Access & { readonly exposes?: ApprovableAct };
 
 /** `domain/` does not know the names of areas and roles. Assigning the list to this type checks them. */
-type CheckedSetting = Setting<unknown> & {
+type CheckedSetting = Setting<unknown, DeciderRefusal> & {
   readonly admin: DeclaredSetting<unknown>['admin'] & { readonly read?: Read; readonly change?: Change };
 };
 const SETTINGS: readonly CheckedSetting[] = LOG_SETTINGS;
@@ -59,7 +61,7 @@ function readProcedure(setting: Setting<unknown>, { name: _name, ...access }: Re
 }
 
 function guard(
-  setting: Setting<unknown>,
+  setting: Setting<unknown, DeciderRefusal>,
   field: string,
   act: ApprovableAct,
   harmless: Change['harmless'],
@@ -75,7 +77,7 @@ function guard(
   });
 }
 
-function changeProcedure(setting: Setting<unknown>, declared: Change): AnyTRPCProcedure {
+function changeProcedure(setting: Setting<unknown, DeciderRefusal>, declared: Change): AnyTRPCProcedure {
   const { field } = setting;
   if (field === null) throw new Error(`${declared.name} needs a setting with a field`);
   const { name: _name, input: schema = setting.schema, needsReason, exposes, harmless, ...access } = declared;

@@ -8,6 +8,7 @@ import { type RecordDeps, recordAction } from '#node/admin/features/system/host/
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { NetworkChange } from '#node/host/network/network-change.ts';
 import { type NetworkDaemon, networkClient, type Trials } from '#node/host/network/network-port.ts';
 import { type NetworkState, readNetwork } from '#node/host/network/read-network.ts';
@@ -59,26 +60,20 @@ function checkListenerAddresses(
     for (const address of [...addresses, ...(dhcp ? [] : dhcpAddresses)].map(hostOf)) {
       const setting = newAddresses.includes(address) ? null : settingWith(settings, address);
       if (setting === null) continue;
-      throw new AdminRefusal(
-        'not-allowed',
-        `The setting ${setting} refers to ${address}, which this change removes. First add the new address, then change the setting, and then remove the old address.`,
-      );
+      throw new AdminRefusal('not-allowed', 'network.addressInUse', { setting, address });
     }
   }
 }
 
 export function networkService(deps: RecordDeps, daemon: NetworkDaemon | null) {
   async function callDaemon<T>(query: (client: NetworkDaemon) => Promise<T>): Promise<T> {
-    if (!daemon)
-      throw new AdminRefusal(
-        'not-allowed',
-        'Network settings can be changed only if Sealgate was installed from its Debian package.',
-      );
+    if (!daemon) throw new AdminRefusal('not-allowed', 'network.needsPackage');
     return query(daemon).catch((error: Error) => {
       if (!(error instanceof IpcError)) throw error;
-      const notRunning =
-        'The network service is not running. On the host, run: systemctl enable --now sealgate-network';
-      throw new AdminRefusal('not-allowed', error.code === 'disconnected' ? notRunning : error.message);
+      throw new AdminRefusal(
+        'not-allowed',
+        error.code === 'disconnected' ? 'network.serviceNotRunning' : quotedText(error),
+      );
     });
   }
   return {

@@ -46,20 +46,19 @@ async function changeSettings(
     const lines = changes.map(({ path, value }) =>
       value ? `${path.join('.')}: ${value}` : `no ${path.join('.')}`,
     );
-    throw new AdminRefusal('not-allowed', `${error.message}. It needs ${lines.join(', ')}, and a restart.`);
+    throw new AdminRefusal('not-allowed', 'serverCertificates.needsSettings', {
+      detail: error.message,
+      settings: lines,
+    });
   }
   const result = await supervisorClient(layout).reload(rollback);
   if (result.kind === 'done' && result.undone)
-    throw new AdminRefusal(
-      'not-allowed',
-      `The previous settings have been restored. ${result.failed[0]?.problem}`,
-    );
+    throw new AdminRefusal('not-allowed', 'serverCertificates.restored', {
+      detail: result.failed[0]?.problem,
+    });
   await record();
   if (result.kind !== 'done')
-    throw new AdminRefusal(
-      'not-allowed',
-      `The certificate is saved and takes effect after a restart. ${result.problem}`,
-    );
+    throw new AdminRefusal('not-allowed', 'serverCertificates.needsRestart', { detail: result.problem });
   return { restarts: result.webFollows };
 }
 

@@ -1,6 +1,7 @@
 /** Procedures for the certificates of the TLS servers: HTTPS and STARTTLS. */
 
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { base64Input, SMALL_FILE_BYTES_MAX } from '#node/admin/server/api/file-input.ts';
 import {
   actorOf,
@@ -20,7 +21,7 @@ const NAMES_MAX = 20;
 const server = z.enum(SERVERS);
 const shared = z.boolean().optional();
 const file = z.strictObject({ base64: base64Input(SMALL_FILE_BYTES_MAX) });
-const hostName = line(253).toLowerCase().refine(isHostName, 'a host name, without a wildcard');
+const hostName = line(253).toLowerCase().refine(isHostName, FIELD_MESSAGES.hostWithoutWildcard);
 const host = hostName.optional();
 
 export const serverCertificatesRouter = router({
@@ -58,7 +59,7 @@ export const serverCertificatesRouter = router({
         server,
         shared,
         host,
-        directory: z.url({ protocol: /^https$/, error: 'a URL that begins with https://' }).max(500),
+        directory: z.url({ protocol: /^https$/, error: FIELD_MESSAGES.beginsWithHttps }).max(500),
         names: z.array(hostName).min(1).max(NAMES_MAX),
         contact: z.email().max(254).nullable().default(null),
         challengePort: z.number().int().min(1).max(65_535).default(80),

@@ -13,6 +13,7 @@ import { formatOf, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/lo
 import { recordAction } from '#node/admin/features/system/host/action-record.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import {
   perform,
@@ -142,15 +143,14 @@ function hostRowsOf(deps: ServiceDeps, reports: GatewayReports, installer: HostI
 
 function keyOfHost({ server, shared }: ServerRequest, host: string): string {
   if (server !== 'portal' && server !== 'webmail')
-    throw new AdminRefusal('not-allowed', 'Only the portal and webmail have a certificate per host name.');
-  if (shared === false)
-    throw new AdminRefusal('not-allowed', 'The certificate of a host name is always shared by all servers.');
+    throw new AdminRefusal('not-allowed', 'serverCertificates.noHostCertificates');
+  if (shared === false) throw new AdminRefusal('not-allowed', 'serverCertificates.alwaysShared');
   return hostKey(server, host);
 }
 
 function sharing(deps: ServiceDeps, server: ServerName): SharingServer {
   if (canShare(deps, server)) return server;
-  throw new AdminRefusal('not-allowed', 'A webmail server that is not built in has its own certificate.');
+  throw new AdminRefusal('not-allowed', 'serverCertificates.externalWebmail');
 }
 
 /**
@@ -197,10 +197,10 @@ function checkNames(deps: ServiceDeps, server: ServerName, certificate: X509Cert
     (isIP(name) ? certificate.checkIP(name) : certificate.checkHost(name, { subject: 'never' })) !==
       undefined;
   if (known.length === 0 || known.some(matches)) return;
-  throw new AdminRefusal(
-    'not-allowed',
-    `The certificate is for ${names.join(', ') || 'no host name'}, not for ${known.join(', ')}. To use it with a different server name, confirm with --allow-name-mismatch.`,
-  );
+  throw new AdminRefusal('not-allowed', 'serverCertificates.nameMismatch', {
+    names: names.join(', ') || refusalText('serverCertificates.noHostName'),
+    expected: known,
+  });
 }
 
 async function termsOf(
@@ -212,8 +212,7 @@ async function termsOf(
   const { trusted, account, directory, names, contact, challengePort, challengeAddress } = request;
   const sealSecret = (secret: string): Promise<string> => sealPassword(keys, secret).catch(throwRefusal);
   const trustedCas = trusted && certificatesInFile(Buffer.from(trusted.base64, 'base64'));
-  if (trustedCas?.length === 0)
-    throw new AdminRefusal('malformed', 'The trusted CA file contains no certificate.');
+  if (trustedCas?.length === 0) throw new AdminRefusal('malformed', 'serverCertificates.emptyCaFile');
   // Keep the account and its settings if the CA is unchanged.
   const previousOrder = before?.directory === directory ? before : null;
   const newKey = (): object =>
@@ -261,8 +260,7 @@ export function serverCertificatesService(
     perform(deps, sharedCertificatesDecider, SHARED_CERTIFICATES_STREAM, command, by);
   const sharedOf = (server: string) => models.sharedCertificates.of(server);
   function requireServer(server: ServerName, among: Settings = settings): void {
-    if (!among[server])
-      throw new AdminRefusal('unknown', `This gateway has no ${server}: add it to its settings first.`);
+    if (!among[server]) throw new AdminRefusal('unknown', 'serverCertificates.noServer', { server });
   }
   async function uploadForHost(request: UploadRequest, host: string, by: Actor): Promise<Installed> {
     const server = keyOfHost(request, host);
@@ -272,8 +270,8 @@ export function serverCertificatesService(
     const chain = chainIn(stored?.chain ?? '');
     const identity = identityIn(bytes, request.password, storedKey ? [storedKey] : [], nowMs(), chain);
     if (identity.certificate.checkHost(host, { subject: 'never' }) === undefined) {
-      const names = namesOf(identity.certificate).join(', ') || 'no host name';
-      throw new AdminRefusal('not-allowed', `The certificate is for ${names}, not for ${host}.`);
+      const names = namesOf(identity.certificate).join(', ') || refusalText('serverCertificates.noHostName');
+      throw new AdminRefusal('not-allowed', 'serverCertificates.wrongHost', { names, host });
     }
     const certificate = await keys.seal(identity, 'uploaded').catch(throwRefusal);
     await record({ type: 'Upload', server, certificate }, by);
@@ -282,7 +280,7 @@ export function serverCertificatesService(
   async function orderForHost(request: AcmeRequest, host: string, by: Actor): Promise<void> {
     const server = keyOfHost(request, host);
     if (request.names.some((name) => name !== host))
-      throw new AdminRefusal('malformed', `The certificate of a host name is ordered for ${host} alone.`);
+      throw new AdminRefusal('malformed', 'serverCertificates.singleHostOnly', { host });
     const terms = await termsOf(deps, request, sharedOf(server).order, by.requestId);
     await record({ type: 'Order', server, terms }, by);
   }
@@ -329,11 +327,7 @@ export function serverCertificatesService(
     },
     async useOwnAuthority({ server }: { server: ServerName }, by: Actor): Promise<Installed> {
       requireServer(server);
-      if (!supportsOwnCa(server))
-        throw new AdminRefusal(
-          'not-allowed',
-          "External users' browsers do not trust your own CA. Upload a certificate or use ACME.",
-        );
+      if (!supportsOwnCa(server)) throw new AdminRefusal('not-allowed', 'serverCertificates.ownCaUntrusted');
       willRecord(deps, 'ServerCertificateSet');
       const installed = await installOwnAuthority(deps, server, by);
       saveAcmeOrder(layout, server, null);
@@ -374,10 +368,7 @@ export function serverCertificatesService(
       }
       const hasOwn = readAcmeOrder(layout, server) !== null;
       if (shared === undefined && hasOwn && sharedOf(server).order)
-        throw new AdminRefusal(
-          'not-allowed',
-          'Both the shared and the local certificate are renewed. Add --shared or --local.',
-        );
+        throw new AdminRefusal('not-allowed', 'serverCertificates.sharedOrLocal');
       if (shared ?? !hasOwn) {
         if (sharedOf(server).order) await record({ type: 'StopOrdering', server }, by);
       } else if (hasOwn) {
@@ -393,7 +384,7 @@ export function serverCertificatesService(
       if (host !== undefined) {
         const key = keyOfHost({ server, shared }, host);
         if (!sharedOf(key).certificate && !sharedOf(key).order)
-          throw new AdminRefusal('unknown', `There is no certificate for ${host}.`);
+          throw new AdminRefusal('unknown', 'serverCertificates.noneForHost', { host });
         await record({ type: 'Remove', server: key }, by);
         return { restarts: false };
       }
@@ -401,14 +392,15 @@ export function serverCertificatesService(
       if (!certificate && !(shared && order))
         throw new AdminRefusal(
           'unknown',
-          `There is no shared certificate for ${server}${shared ? '' : ' to use instead'}.`,
+          shared ? 'serverCertificates.noShared' : 'serverCertificates.noSharedFallback',
+          { server },
         );
       if (shared) {
         await record({ type: 'Remove', server }, by);
         return { restarts: server === 'web' && certificate !== null && !hasOwnCertificate(settings, server) };
       }
       if (!settings[server]?.tlsCertificate)
-        throw new AdminRefusal('unknown', `This gateway has no certificate file for ${server}.`);
+        throw new AdminRefusal('unknown', 'serverCertificates.noFile', { server });
       const installed = await removeOwnCertificate(deps, server, by);
       saveAcmeOrder(layout, server, null);
       return installed;

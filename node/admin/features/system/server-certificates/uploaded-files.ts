@@ -28,9 +28,8 @@ interface Contents {
   readonly keys: KeyObject[];
 }
 
-const malformed = (message: string): AdminRefusal => new AdminRefusal('malformed', message);
 const wrongPassword = (): AdminRefusal =>
-  new AdminRefusal('wrong-password', 'The key is password-protected, and the password is incorrect.');
+  new AdminRefusal('wrong-password', 'serverCertificates.wrongPassword');
 
 function keyOf(bytes: Uint8Array, passphrase: string): KeyObject {
   const key = Buffer.from(bytes);
@@ -43,14 +42,17 @@ function keyOf(bytes: Uint8Array, passphrase: string): KeyObject {
       // Try the next format.
     }
   }
-  throw key.includes('ENCRYPTED') ? wrongPassword() : malformed('The private key cannot be read.');
+  throw key.includes('ENCRYPTED')
+    ? wrongPassword()
+    : new AdminRefusal('malformed', 'serverCertificates.unreadableKey');
 }
 
 function contentsOf(files: readonly Uint8Array[], password: string): Contents {
   const found: Contents = { certificates: [], keys: [] };
   const add = (der: Uint8Array): number => found.certificates.push(new X509Certificate(der));
   for (const part of files.flatMap(readKeyFile)) {
-    if (part.kind === 'unreadable') throw malformed(`${part.name}: ${part.reason}.`);
+    if (part.kind === 'unreadable')
+      throw new AdminRefusal('malformed', 'general.named', { name: part.name, problem: `${part.reason}.` });
     if (part.kind === 'private-key') found.keys.push(keyOf(part.octets, password));
     if (part.kind === 'certificates') for (const { der } of readableCertificates([part.octets])) add(der);
     if (part.kind !== 'pkcs12') continue;
@@ -67,7 +69,9 @@ function parseFiles(files: readonly Uint8Array[], password: string): Contents {
   } catch (error) {
     if (error instanceof AdminRefusal) throw error;
     if (error instanceof Pkcs12Error && error.code === 'wrong-password') throw wrongPassword();
-    throw malformed(`A file cannot be read: ${(error as Error).message}`);
+    throw new AdminRefusal('malformed', 'serverCertificates.unreadableFile', {
+      detail: (error as Error).message,
+    });
   }
 }
 
@@ -94,16 +98,15 @@ function checkUsable(
   nowMs: number,
 ): void {
   const day = (date: Date): string => date.toISOString().slice(0, 16).replace('T', ' ');
-  if (validToDate.getTime() <= nowMs) throw malformed(`The certificate expired on ${day(validToDate)} UTC.`);
+  if (validToDate.getTime() <= nowMs)
+    throw new AdminRefusal('malformed', 'serverCertificates.expired', { day: day(validToDate) });
   if (validFromDate.getTime() > nowMs)
-    throw malformed(`The certificate is not valid before ${day(validFromDate)} UTC.`);
+    throw new AdminRefusal('malformed', 'serverCertificates.notYetValid', { day: day(validFromDate) });
   // Node exposes the extended key usage under this name.
   if (keyUsage && !keyUsage.includes(OID.serverAuth))
-    throw malformed(
-      'The certificate is not valid for a TLS server. Ask the CA for one with "server authentication".',
-    );
+    throw new AdminRefusal('malformed', 'serverCertificates.notForServers');
   if ((publicKey.asymmetricKeyDetails?.modulusLength ?? RSA_BITS_MIN) < RSA_BITS_MIN)
-    throw malformed(`The key is too short: RSA needs ${RSA_BITS_MIN} bits or more.`);
+    throw new AdminRefusal('malformed', 'serverCertificates.shortKey', { min: RSA_BITS_MIN });
 }
 
 /**
@@ -118,7 +121,7 @@ export function identityIn(
   chainsInUse: readonly X509Certificate[] = [],
 ): ServerIdentity {
   const { certificates, keys } = parseFiles(files, password);
-  if (certificates.length === 0) throw malformed('There is no certificate in these files.');
+  if (certificates.length === 0) throw new AdminRefusal('malformed', 'serverCertificates.noCertificate');
   const candidates = keys.length === 0 ? keysInUse : keys;
   const [pair] = certificates
     .flatMap((certificate) =>
@@ -126,10 +129,9 @@ export function identityIn(
     )
     .sort((a, b) => b.certificate.validToDate.getTime() - a.certificate.validToDate.getTime());
   if (!pair)
-    throw malformed(
-      keys.length === 0
-        ? 'The private key of this certificate is missing. Add its file.'
-        : 'The private key does not match this certificate. Use the key with which it was requested.',
+    throw new AdminRefusal(
+      'malformed',
+      keys.length === 0 ? 'serverCertificates.keyMissing' : 'serverCertificates.keyMismatch',
     );
   const { certificate, key } = pair;
   checkUsable(certificate, nowMs);
@@ -138,7 +140,7 @@ export function identityIn(
   try {
     createSecureContext({ cert: pem, key: pem });
   } catch (error) {
-    throw malformed(`TLS cannot use this certificate: ${(error as Error).message}`);
+    throw new AdminRefusal('malformed', 'serverCertificates.unusable', { detail: (error as Error).message });
   }
   return { certificate, pem };
 }

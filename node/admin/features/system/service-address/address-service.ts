@@ -1,7 +1,9 @@
 /** Shows and changes the service address. In a cluster it is a shared setting, and otherwise part of `sealgate.yaml`. */
+
 import type { settingsService } from '#node/admin/features/system/settings/settings-service.ts';
 import type { RequestedEntry, SettingsOutcome } from '#node/admin/features/system/settings/settings-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { standaloneConfig } from '#node/host/address/keepalived-config.ts';
 import { place } from '#node/host/address/placement.ts';
@@ -30,16 +32,13 @@ export function serviceAddressService(
       const problems = parsed.error.issues.map(
         ({ path, message }) => `service.${String(path[0])}: ${message}`,
       );
-      throw new AdminRefusal('malformed', [...new Set(problems)].join('\n'));
+      throw new AdminRefusal('malformed', quotedText([...new Set(problems)].join('\n')));
     }
     const { gateway } = request;
     if (gateway !== undefined && given.some(([key]) => !PER_GATEWAY.includes(key)))
-      throw new AdminRefusal(
-        'not-allowed',
-        'Only the interface and the priority can differ between gateways.',
-      );
+      throw new AdminRefusal('not-allowed', 'virtualAddress.notPerGateway');
     const rows = (await keeper.survey()).filter(({ name }) => name === (gateway ?? name));
-    if (rows.length === 0) throw new AdminRefusal('unknown', `There is no gateway ${gateway}.`);
+    if (rows.length === 0) throw new AdminRefusal('unknown', 'cluster.noGateway', { gateway: gateway ?? '' });
     const { name, addresses, interface: device } = parsed.data;
     const proposal = {
       ...(request.addresses !== undefined && { addresses }),
@@ -63,13 +62,10 @@ export function serviceAddressService(
     /** This gateway's keepalived.conf, for an administrator who runs keepalived. */
     async keepalived(): Promise<{ readonly config: string }> {
       const plan = keeper.plan();
-      if (plan === null) throw new AdminRefusal('not-allowed', 'No virtual IP address is set.');
+      if (plan === null) throw new AdminRefusal('not-allowed', 'virtualAddress.notSet');
       const placement = place(plan, localAddresses());
       if ('unplaced' in placement)
-        throw new AdminRefusal(
-          'not-allowed',
-          `No network interface of this gateway fits ${placement.unplaced}.`,
-        );
+        throw new AdminRefusal('not-allowed', 'virtualAddress.noInterface', { address: placement.unplaced });
       return { config: standaloneConfig(plan, placement) };
     },
     async set(request: AddressRequest, by: Actor): Promise<SettingsOutcome> {

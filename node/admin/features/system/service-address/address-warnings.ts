@@ -23,10 +23,7 @@ export function gatewayWarnings({ name, report }: ReportRow, proposal: Proposal)
   const [taken] = presentAddresses(service.addresses, local);
   // Where the administrator runs keepalived, it may have assigned the address already.
   if (taken !== undefined && report.isManaged)
-    throw new AdminRefusal(
-      'not-allowed',
-      `${taken} is already assigned to ${name}. Choose an unused address.`,
-    );
+    throw new AdminRefusal('not-allowed', 'virtualAddress.taken', { address: taken, gateway: name });
   const { problem, unreachable, withoutSmtp } = stateOf({ ...report, service, local, problem: null });
   if (problem) return [warning('no-interface', problem.detail)];
   return [

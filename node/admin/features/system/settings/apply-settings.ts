@@ -116,8 +116,7 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
   }
 
   async function exclusively<T>(work: () => Promise<T>): Promise<T> {
-    if (isBusy)
-      throw new AdminRefusal('not-allowed', 'Another change is being applied. Wait for it to finish.');
+    if (isBusy) throw new AdminRefusal('not-allowed', 'settings.changeRunning');
     isBusy = true;
     try {
       return await work();
@@ -133,10 +132,7 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
     apply: ({ draft, values, revision }, by, beforeWrite = async () => {}) =>
       exclusively(async () => {
         if (differenceOf(draft).length > 0 && !canWriteSettings(settings))
-          throw new AdminRefusal(
-            'not-allowed',
-            `The gateway is not allowed to write ${draft.file}. Edit the file manually.`,
-          );
+          throw new AdminRefusal('not-allowed', 'settings.fileNotWritable', { file: draft.file });
         await beforeWrite();
         if (values.length === 0) return changeFile(draft, by);
         await recordShared(

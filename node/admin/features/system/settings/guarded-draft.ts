@@ -1,8 +1,10 @@
 /** Validates operators' changes to the settings, with stricter rules than for a hand-edited file. */
+
 import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'yaml';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { isHostName } from '#node/formats/crypto/x509/issue-server-certificate.ts';
 import { configuredCertificate, TLS_SECTIONS } from '#node/pki/tls/listener-certificate.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
@@ -28,7 +30,7 @@ export function withSettingsErrors<T>(work: () => T): T {
     return work();
   } catch (error) {
     if (error instanceof SettingsError)
-      throw new AdminRefusal('not-allowed', withoutPasswords(error.message));
+      throw new AdminRefusal('not-allowed', quotedText(withoutPasswords(error.message)));
     throw error;
   }
 }
@@ -147,6 +149,9 @@ export function guardSharedValue(
     rejectNewFindings(before, after);
   } catch (error) {
     if (!(error instanceof SettingsError)) throw error;
-    throw new AdminRefusal('not-allowed', withoutPasswords(error.message).replace(/^value:\d+: /gm, ''));
+    throw new AdminRefusal(
+      'not-allowed',
+      quotedText(withoutPasswords(error.message).replace(/^value:\d+: /gm, '')),
+    );
   }
 }

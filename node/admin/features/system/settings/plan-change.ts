@@ -1,4 +1,5 @@
 /** Turns an operator's request into validated changes to `sealgate.yaml` and to the cluster's shared settings. */
+
 import { existsSync } from 'node:fs';
 import {
   type SharedSettings,
@@ -8,6 +9,8 @@ import {
   withValues,
 } from '#domain/admin/setup/shared-settings.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
+import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
 import type { EntryChange } from '#node/platform/config/changed-yaml.ts';
 import { isCommon, isShareable } from '#node/platform/config/declared-settings.ts';
 import { type SettingsDraft, settingsText } from '#node/platform/config/edit-settings.ts';
@@ -38,10 +41,7 @@ export interface ChangePlan {
 export const isMember = ({ data }: Settings): boolean => existsSync(layoutOf(data).clusterFile);
 
 export const notMember = (): AdminRefusal =>
-  new AdminRefusal(
-    'not-allowed',
-    'This gateway is not a member of a cluster: sealgate cluster init, or join.',
-  );
+  new AdminRefusal('not-allowed', quotedText(refusedBecause('not-formed')));
 
 /** Where a change goes if it names no scope. `source` is where the value comes from now. */
 export function defaultScope(

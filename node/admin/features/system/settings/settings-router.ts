@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { routePasswordRequest } from '#node/admin/features/system/host/system-types.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import {
@@ -26,7 +27,7 @@ const scope = z
   .string()
   .regex(
     /^(?:file|cluster|site:[A-Za-z0-9 ._-]{1,63}|gateway:[a-z0-9][a-z0-9-]{0,62})$/,
-    'file, cluster, site:NAME or gateway:NAME',
+    FIELD_MESSAGES.settingScope,
   );
 
 /** Where `share` puts values that differ from the cluster's. */

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
 import type { SharedSettings } from '#domain/admin/setup/shared-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { ENTRY_NAMES, managingRole } from '#node/platform/config/declared-settings.ts';
@@ -30,19 +31,15 @@ import type {
 import { settingsSharing } from './share-settings.ts';
 
 function changeOf({ name, value, scope }: RequestedEntry): RequestedChange {
-  if (!ENTRY_NAMES.includes(name))
-    throw new AdminRefusal('unknown', `Unknown setting ${name}. Run "sealgate config" to list the settings.`);
+  if (!ENTRY_NAMES.includes(name)) throw new AdminRefusal('unknown', 'settings.unknown', { setting: name });
   if (managingRole(name) === null)
-    throw new AdminRefusal('not-allowed', `${name} can be changed only on the host, in sealgate.yaml.`);
+    throw new AdminRefusal('not-allowed', 'settings.hostOnly', { setting: name });
   if (value?.includes('***@'))
-    throw new AdminRefusal(
-      'malformed',
-      `${name}: *** stands for a hidden password. Change this value on the host.`,
-    );
+    throw new AdminRefusal('malformed', 'settings.hiddenPassword', { setting: name });
   const yaml = readYaml(value ?? '', { keepsUnits: true });
   if ('value' in yaml) return { path: name.split('.'), value: yaml.value ?? undefined, scope };
   const problems = yaml.problems.map(({ line, message }) => `${name}, line ${line}: ${message}`);
-  throw new AdminRefusal('malformed', problems.join('\n'));
+  throw new AdminRefusal('malformed', quotedText(problems.join('\n')));
 }
 
 function readFileState(
@@ -131,16 +128,13 @@ export function settingsService(
       const changes = entries.map(changeOf);
       const forbidden = entries.find(({ name }) => managingRole(name) !== role);
       if (forbidden)
-        throw new AdminRefusal(
-          'not-allowed',
-          `${forbidden.name} is managed by the ${managingRole(forbidden.name)} operator.`,
-        );
+        throw new AdminRefusal('not-allowed', 'settings.otherRole', {
+          setting: forbidden.name,
+          role: managingRole(forbidden.name) ?? '',
+        });
       const plan = await planOf(changes);
       if (version !== undefined && version !== versionOfPlan(plan))
-        throw new AdminRefusal(
-          'conflict',
-          'Someone else has changed the settings in the meantime. Review them again.',
-        );
+        throw new AdminRefusal('conflict', 'settings.changed');
       if (!request.mayStrandMailboxes) await guardMailboxes(deps, plan);
       const overridden = await overriddenBy(plan);
       const outcome = await applier.apply(plan, by);

@@ -1,6 +1,8 @@
 /** `sealgate config share`, and the shared settings with which a new cluster begins. */
+
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { isShareable } from '#node/platform/config/declared-settings.ts';
@@ -37,17 +39,10 @@ export function settingsSharing(deps: ShareDeps, applier: SettingsApplier, { fol
   const { settings, cluster } = deps;
 
   async function prepare(differing: ShareTarget | undefined) {
-    if (settings.tryOut)
-      throw new AdminRefusal(
-        'not-allowed',
-        'A gateway in demo mode cannot share its settings. End demo mode first.',
-      );
+    if (settings.tryOut) throw new AdminRefusal('not-allowed', 'settings.demoCannotShare');
     const [shared, { members }] = await Promise.all([follower.current(), cluster.view()]).catch(throwRefusal);
     if (!isApplied(readSharedFile(settings.data), shared))
-      throw new AdminRefusal(
-        'conflict',
-        'This gateway has not applied the latest shared settings yet. See: sealgate config compare',
-      );
+      throw new AdminRefusal('conflict', 'settings.sharedNotApplied');
     const isFirst = !shared.isDefault || members.filter(({ role }) => role !== 'witness').length === 1;
     const planned = withSettingsErrors(() => planShare(settings, shared, { differing, isFirst }));
     const plan = {
@@ -60,11 +55,12 @@ export function settingsSharing(deps: ShareDeps, applier: SettingsApplier, { fol
 
   const rewrite = (draft: SettingsDraft): Promise<SettingsOutcome> =>
     applier.writeFile(draft).catch((error: Error) => {
-      const problem =
-        settingsText(settings) === draft.after
-          ? `The settings are shared and ${draft.file} is rewritten, but the gateway did not reload it. ${error.message}`
-          : `The settings are shared, but ${draft.file} could not be rewritten, so it still overrides them. ${error.message}\nThen run: sealgate config share`;
-      throw new AdminRefusal(error instanceof AdminRefusal ? error.code : 'not-allowed', problem);
+      const text =
+        settingsText(settings) === draft.after ? 'settings.sharedNotReloaded' : 'settings.sharedNotRewritten';
+      throw new AdminRefusal(error instanceof AdminRefusal ? error.code : 'not-allowed', text, {
+        file: draft.file,
+        cause: error,
+      });
     });
 
   /** `onShared` runs once the values are in the event log, before the file is rewritten. */
@@ -100,7 +96,7 @@ export function settingsSharing(deps: ShareDeps, applier: SettingsApplier, { fol
   async function requireWritableMember(): Promise<void> {
     const { mode, quorum, reason } = await cluster.view().catch(throwRefusal);
     if (mode === 'single' || !quorum)
-      throw new AdminRefusal('not-writable', reason || 'etcd has not started.');
+      throw new AdminRefusal('not-writable', reason ? quotedText(reason) : 'cluster.etcdNotStarted');
   }
 
   return {
@@ -126,17 +122,22 @@ export function settingsSharing(deps: ShareDeps, applier: SettingsApplier, { fol
         });
       } catch (error) {
         if (!(error instanceof AdminRefusal)) throw error;
-        if (hasDefaults) throw new AdminRefusal(error.code, `The cluster is created. ${error.message}`);
-        const state = isShared
-          ? ` and its settings are shared, but ${settingsFileOf(settings)} still overrides them and the failover defaults are not set`
-          : `, but ${shares ? 'its settings are not shared' : 'its failover defaults are not set'}`;
+        if (hasDefaults) throw new AdminRefusal(error.code, 'cluster.created', { cause: error });
+
         const commands = [
           ...(shares ? ['config share'] : []),
           ...NEW_CLUSTER_VALUES.map(({ name, value }) => `config set ${name} ${value} --cluster`),
         ];
+        const facts = { cause: error, commands: commands.join('; ') };
+        if (isShared)
+          throw new AdminRefusal(error.code, 'cluster.createdFileOverrides', {
+            ...facts,
+            file: settingsFileOf(settings),
+          });
         throw new AdminRefusal(
           error.code,
-          `The cluster is created${state}. ${error.message}\nThen run these sealgate commands: ${commands.join('; ')}`,
+          shares ? 'cluster.createdNotShared' : 'cluster.createdWithoutDefaults',
+          facts,
         );
       }
     },

@@ -46,7 +46,7 @@ async function publish({ policy }: ApplyDeps, ruleSet: RuleSet, by: Actor): Prom
   const { draft, version } = await policy.state();
   if (draft === null) await policy.saveDraft({ book: ruleSet, version }, withNewRequestId(by));
   else if (!isDeepStrictEqual(draft.book, ruleSet))
-    throw new AdminRefusal('not-allowed', 'There is a draft rule set. Publish or discard it first.');
+    throw new AdminRefusal('not-allowed', 'setup.draftExists');
   await policy.publish({ version: draft === null ? version + 1 : version }, withNewRequestId(by));
 }
 
@@ -118,7 +118,11 @@ async function rollBack(deps: ApplyDeps, { plan, ruleSet }: Planned, by: Actor):
 export async function applyPlan(deps: ApplyDeps, planned: Planned, by: Actor): Promise<SettingsOutcome> {
   const { plan, change } = planned;
   const blocking = plan.findings.find(({ tone }) => tone === 'bad');
-  if (blocking) throw new AdminRefusal('not-allowed', blocking.text);
+  if (blocking) {
+    const { code, name, detail, text } = blocking;
+    const messageCode = { code: `setup.finding.${code}`, params: { name, detail } };
+    throw new AdminRefusal('not-allowed', { message: text, messageCode });
+  }
   const outcome = await deps.applier.apply(change, by, () => applyLogChanges(deps, planned, by));
   if (outcome.kind === 'put-back') await rollBack(deps, planned, by);
   return outcome;

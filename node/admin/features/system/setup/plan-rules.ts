@@ -7,20 +7,21 @@ import { parseRuleSet, type RuleSet } from '#domain/policy/rule-set.ts';
 import { ruleSetFromChoices } from '#domain/policy/rule-set-choices.ts';
 import { ruleSetTemplate } from '#domain/policy/rule-set-templates.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { createFinding, type Finding } from './findings.ts';
 
 /** The rule set that the answers describe, if any. Throws AdminRefusal if senders are missing or are not valid patterns. */
 export function ruleSetFromAnswers({ encryption, rules }: Answers): RuleSet | null {
   if (rules?.book === 'board-and-hr' && rules.always.length === 0)
-    throw new AdminRefusal('malformed', 'Specify the senders whose mail is always encrypted.');
+    throw new AdminRefusal('malformed', 'setup.sendersMissing');
   const written = encryption
     ? ruleSetFromChoices(encryption)
     : rules && ruleSetTemplate(rules.book, rules.always);
   if (!written) return null;
   const read = parseRuleSet(written);
   const [problem] = 'problems' in read ? read.problems : read.doubts;
-  if (problem || !('book' in read)) throw new AdminRefusal('malformed', problem?.message ?? '');
+  if (problem || !('book' in read)) throw new AdminRefusal('malformed', quotedText(problem ?? ''));
   return read.book;
 }
 

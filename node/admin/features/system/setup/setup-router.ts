@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import { answersSchema } from '#domain/admin/setup/first-run.ts';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
 import {
   actorOf,
@@ -16,7 +17,7 @@ import {
   router,
 } from '#node/admin/server/api/trpc.ts';
 
-const address = line(320).regex(/^[\x21-\x7e]+$/, 'an email address without spaces or accents');
+const address = line(320).regex(/^[\x21-\x7e]+$/, FIELD_MESSAGES.asciiAddress);
 const leaveTryOut = z.boolean().default(false);
 
 export const setupRouter = router({

@@ -39,34 +39,23 @@ type SetupDeps = ApplyDeps & CheckDeps & GatewaysDeps;
 function validateAnswers(answers: Answers): Answers {
   const { hostname, domains, mailServer, inbound, authority, webmail } = answers;
   if (hostname && !(isHostName(hostname) && hostname.includes('.')))
-    throw new AdminRefusal(
-      'malformed',
-      `${hostname} is not a fully qualified name, such as gateway.example.org.`,
-    );
+    throw new AdminRefusal('malformed', 'setup.invalidHostName', { value: hostname });
   const servers = [mailServer, answers.nextHop].flatMap((server) =>
     server && 'host' in server ? server.host : [],
   );
   const withPort = servers.find((host) => host.includes(':') && !isIP(host));
-  if (withPort)
-    throw new AdminRefusal(
-      'malformed',
-      `${withPort} is not a host name or an IP address. Enter the port separately.`,
-    );
+  if (withPort) throw new AdminRefusal('malformed', 'setup.invalidServer', { value: withPort });
   const invalidRange = [
     ...(mailServer && 'peers' in mailServer ? mailServer.peers : []),
     ...(inbound?.kind === 'filter' ? inbound.peers : []),
     ...(webmail?.kind === 'proxy' ? webmail.proxies : []),
   ].find((range) => !isRange(range));
   if (invalidRange !== undefined)
-    throw new AdminRefusal(
-      'malformed',
-      `${invalidRange} is not an IP address or a range such as 192.0.2.0/24.`,
-    );
+    throw new AdminRefusal('malformed', 'input.invalidRange', { value: invalidRange });
   const urls = [authority?.kind === 'own' ? authority.crlUrl : undefined, webmail?.url];
   const invalidUrl = urls.find((url) => url !== undefined && !URL.canParse(url));
-  if (invalidUrl) throw new AdminRefusal('malformed', `${invalidUrl} is not a valid URL.`);
-  if (answers.rules && answers.encryption)
-    throw new AdminRefusal('malformed', 'Specify either encryption or rules, not both.');
+  if (invalidUrl) throw new AdminRefusal('malformed', 'input.invalidUrl', { value: invalidUrl });
+  if (answers.rules && answers.encryption) throw new AdminRefusal('malformed', 'setup.encryptionOrRules');
   ruleSetFromAnswers(answers);
   return { ...answers, ...(domains && { domains: [...new Set(domains.map(domainOf))] }) };
 }
@@ -164,10 +153,7 @@ async function sendTestMail(
 ): Promise<SentTestMail> {
   const [sender, recipient] = [addressOf(input.sender), addressOf(input.recipient)];
   if (models.people.domainOf(sender) === null || models.people.domainOf(recipient) !== null)
-    throw new AdminRefusal(
-      'not-allowed',
-      'The sender must be in one of your mail domains, and the recipient must be external.',
-    );
+    throw new AdminRefusal('not-allowed', 'setup.testDirection');
   const sinceMs = Date.now();
   const lines = [
     `From: <${sender}>`,

@@ -1,5 +1,7 @@
 /** Procedures for upgrading all gateways. */
+
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import {
   changeCluster,
   readCluster,
@@ -8,7 +10,7 @@ import {
 import { actorOf, change, forwardTo, optionalReason, router } from '#node/admin/server/api/trpc.ts';
 
 /** deb-version(7), without an epoch. */
-const version = z.string().regex(/^\d[A-Za-z0-9.+~-]{0,63}$/, 'a version such as 1.2.0');
+const version = z.string().regex(/^\d[A-Za-z0-9.+~-]{0,63}$/, FIELD_MESSAGES.version);
 const withoutDrain = z.boolean().default(false);
 /** The default allows a gateway 150 seconds to stop, plus time to unpack and start. */
 const minutes = z.number().int().min(1).max(240).default(5);

@@ -189,7 +189,7 @@ function upgradeService(
       const found = await survey().catch(throwRefusal);
       const { obstacles } = planOf(found, version, withoutDrain);
       if (obstacles.length > 0)
-        throw new AdminRefusal('not-allowed', `The upgrade cannot start: ${obstacles.join('; ')}.`);
+        throw new AdminRefusal('not-allowed', 'upgrade.cannotStart', { detail: obstacles.join('; ') });
       const gateways = upgradeOrder(found, version).map(({ node, name }) => ({ node, name }));
       const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 }; // legacy name
       await record(deps, { type: 'BeginUpgrade', ...request }, by);

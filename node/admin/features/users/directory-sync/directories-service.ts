@@ -8,8 +8,10 @@ import { type CloudDirectory, endpointsOf } from '#domain/users/cloud-directory.
 import { type DirectorySettings, directoryKey } from '#domain/users/directories.ts';
 import { causeOf } from '#node/admin/features/users/directory/read-server.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { sealPassword } from '#node/admin/server/api/server-passwords.ts';
 import { refusal, throwRefusal } from '#node/admin/server/api/service-deps.ts';
+import type { FetchFailure } from '#node/platform/fetch/port.ts';
 import { CloudFailure } from './cloud/cloud-api.ts';
 import { checkSecret } from './cloud/credentials.ts';
 import type { DirectoryRow, SyncPreview } from './directories-types.ts';
@@ -47,10 +49,7 @@ export function directoriesService(deps: Deps) {
     const target = (one: CloudDirectory): string => JSON.stringify([one.provider, endpointsOf(one)]);
     if (known?.cloud && known.authority === authority && target(known.cloud) === target(cloud))
       return { ...cloud, secret: known.cloud.secret };
-    throw new AdminRefusal(
-      'malformed',
-      'Enter the secret or key as well (--secret-file). A saved one is used only with the endpoints and the CA that it was entered for.',
-    );
+    throw new AdminRefusal('malformed', 'directories.secretMissing');
   }
 
   /** A stored password is reused only for the servers and connection settings that it was entered for. */
@@ -61,19 +60,15 @@ export function directoriesService(deps: Deps) {
       some.every((item) => all.includes(item));
     if (known?.user && isSame && isWithin(servers, known.servers) && isWithin(follow, known.follow))
       return known.user.password;
-    throw new AdminRefusal(
-      'malformed',
-      "Enter the user's password as well (--password-file). A saved password is used only with the servers and connection settings that it was entered for.",
-    );
+    throw new AdminRefusal('malformed', 'directories.passwordMissing');
   }
 
   /** A cloud directory usually does respond, with a refusal. */
-  function unreachable(name: string, detail: string): AdminRefusal {
+  function unreachable(name: string, failure: FetchFailure): AdminRefusal {
     const isCloud = models.directories.named(name)?.settings.cloud !== undefined;
-    const text = isCloud
-      ? `The directory could not be read: ${detail}`
-      : `The directory did not respond. ${detail}`;
-    return new AdminRefusal('unavailable', text);
+    return new AdminRefusal('unavailable', isCloud ? 'directories.unreadable' : 'directories.notResponding', {
+      cause: causeOf(failure),
+    });
   }
 
   async function recordUnreachable(name: string, detail: string, by: Actor): Promise<void> {
@@ -108,10 +103,7 @@ export function directoriesService(deps: Deps) {
     async set({ settings }: { settings: DirectorySettings }, by: Actor) {
       const usesTls = settings.startTls || settings.servers.every((item) => item.startsWith('ldaps:'));
       if (settings.publishes !== 'no' && !(settings.user && usesTls))
-        throw new AdminRefusal(
-          'malformed',
-          'Publishing certificates requires a bind user and either ldaps:// or StartTLS.',
-        );
+        throw new AdminRefusal('malformed', 'directories.publishingNeedsTls');
       const sealed = await withSealedPassword(settings);
       await sendDirectoryCommand(deps, { type: 'SetDirectory', settings: sealed }, by);
     },
@@ -125,7 +117,7 @@ export function directoriesService(deps: Deps) {
       testServers(deps, await withSealedPassword(settings)),
     async preview({ name }: { name: string }): Promise<SyncPreview> {
       const plan = await readings.enqueue(() => planned(deps, name));
-      if ('failure' in plan) throw unreachable(name, causeOf(plan.failure));
+      if ('failure' in plan) throw unreachable(name, plan.failure);
       return plan.preview;
     },
     /** `confirmed` means that the operator has reviewed the preview. It is required for the first sync and after a halt. */
@@ -133,8 +125,8 @@ export function directoriesService(deps: Deps) {
       readings.enqueue(async () => {
         const result = await synchronise(deps, name, confirmed, by);
         if (result.kind === 'silent') {
-          await recordUnreachable(name, causeOf(result.failure), by);
-          throw unreachable(name, causeOf(result.failure));
+          await recordUnreachable(name, causeOf(result.failure).message, by);
+          throw unreachable(name, result.failure);
         }
         if (result.kind === 'halted') {
           const { isStarted, halts: reasons } = result.preview;
@@ -152,6 +144,6 @@ function expiryOf(cloud: CloudDirectory): string | null {
   try {
     return checkSecret(cloud);
   } catch (error) {
-    throw error instanceof CloudFailure ? new AdminRefusal('malformed', error.message) : error;
+    throw error instanceof CloudFailure ? new AdminRefusal('malformed', quotedText(error)) : error;
   }
 }

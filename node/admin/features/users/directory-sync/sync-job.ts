@@ -52,7 +52,7 @@ export function directorySyncJob(deps: SyncJobDeps): () => Promise<void> {
     const everyMs = everyMinutes * MINUTE_MS;
     if (result.kind === 'silent') {
       const failures = before.failures + 1;
-      const why = causeOf(result.failure).slice(0, 500);
+      const why = causeOf(result.failure).message.slice(0, 500);
       log.warn({ directory: name, why }, 'directory is not responding');
       if (failures >= FAILURES_BEFORE_REPORT) await report({ kind: 'silent', since: before.answeredMs, why });
       const pauseMs = Math.min(everyMs, MINUTE_MS * 2 ** (failures - 1));

@@ -25,6 +25,7 @@ import {
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
 import type { PlannedImport } from '#node/admin/features/users/directory/plan-import.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import {
   awaitReadModels,
   perform,
@@ -151,14 +152,15 @@ export async function sendDirectoryCommand(
 }
 
 export function haltRefusal({ isStarted, halts }: SyncPreview): AdminRefusal {
-  const why =
-    isStarted || endsRule(halts)
-      ? `The synchronisation ${onlyNamesakes(halts) ? 'has halted' : 'would remove too much'}: ${halts.map(describeHalt).join('; ')}`
-      : 'This directory has not been synchronised before';
-  const advice = endsRule(halts)
-    ? 'Change the rule first, or mail that it now protects may be sent unencrypted.'
-    : 'Review the preview and confirm it.';
-  return new AdminRefusal('not-allowed', `${why}. ${advice}`);
+  if (!isStarted && !endsRule(halts)) return new AdminRefusal('not-allowed', 'directories.firstSync');
+  return new AdminRefusal(
+    'not-allowed',
+    onlyNamesakes(halts) ? 'directories.halted' : 'directories.removesTooMuch',
+    {
+      detail: halts.map(describeHalt).join('; '),
+      advice: refusalText(endsRule(halts) ? 'directories.changeRuleFirst' : 'directories.confirmPreview'),
+    },
+  );
 }
 
 /** Records users' certificates from a directory: first the new certificates, then their holders. */

@@ -2,6 +2,7 @@
 
 import { gzipSync } from 'node:zlib';
 import { z } from 'zod';
+import { FIELD_MESSAGES } from '#domain/kernel/text/field-messages.ts';
 import { followedServersSchema } from '#domain/users/directories.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { exposure } from '#node/admin/server/api/exposure.ts';
@@ -22,7 +23,7 @@ import { fileDigest } from './open-table.ts';
 
 const VALUES_MAX = 500; // Suggested while typing.
 
-const listName = line(60).regex(/^[^/]*$/, 'a name without a slash');
+const listName = line(60).regex(/^[^/]*$/, FIELD_MESSAGES.nameWithoutSlash);
 
 const file = z.strictObject({
   /** CSV, xlsx or LDIF, optionally gzipped. */
@@ -34,7 +35,7 @@ const file = z.strictObject({
   /** What to read a column as, by its header or its position, such as `#3`. */
   mapping: z
     .record(line(200), line(200))
-    .refine((mapping) => Object.keys(mapping).length <= 1000, 'at most 1000 columns')
+    .refine((mapping) => Object.keys(mapping).length <= 1000, FIELD_MESSAGES.tooManyColumns)
     .default({}),
   sheet: line(100).nullable().default(null),
   seats: z.boolean().default(false),
@@ -43,7 +44,7 @@ const file = z.strictObject({
 });
 
 const directoryServer = z.strictObject({
-  server: line(500).regex(/^ldaps?:\/\/[^\s/?#@]+\/?$/, 'ldaps:// followed by the server name'),
+  server: line(500).regex(/^ldaps?:\/\/[^\s/?#@]+\/?$/, FIELD_MESSAGES.ldapsServer),
   startTls: z.boolean().default(false),
   authority: z.string().max(100_000).nullable().default(null),
   user: z
@@ -134,11 +135,7 @@ export const directoryRouter = router({
       async shows({ confirmed, ...input }, { directory }) {
         const request = requestOf({ ...input, allRows: false });
         const preview = await directory.preview(request);
-        if (preview.mustConfirm && !confirmed)
-          throw new AdminRefusal(
-            'not-allowed',
-            'Many users would lose a group or attribute, or a rule would no longer match anyone. Review the preview and confirm it.',
-          );
+        if (preview.mustConfirm && !confirmed) throw new AdminRefusal('not-allowed', 'lists.largeChange');
         return describeImport(preview, await fileDigest(request.bytes));
       },
     }),
@@ -147,7 +144,7 @@ export const directoryRouter = router({
     .mutation(({ ctx, input: { reason: why, confirmed, ...given } }) => {
       // A token may be limited to the lists.
       if (given.seats && !ctx.caller?.procedures.has('people.enrollList'))
-        throw new AdminRefusal('not-allowed', 'Assigning seats also requires access to people.enrollList.');
+        throw new AdminRefusal('not-allowed', 'lists.seatsNeedAccess');
       return ctx.services.directory.import({ ...requestOf(given), confirmed }, actorOf(ctx, why));
     }),
 

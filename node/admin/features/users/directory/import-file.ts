@@ -38,7 +38,7 @@ export async function importFile(
   commit: FileJob['commit'],
 ): Promise<FileImport> {
   if (request.forRules === false && !request.seats)
-    throw new AdminRefusal('malformed', 'Nothing would be imported. Choose seats, data for rules, or both.');
+    throw new AdminRefusal('malformed', 'lists.nothingSelected');
   const plan = await planInWorker(deps.models, request, commit);
   const progress = { hasBegun: false };
   try {
@@ -72,10 +72,7 @@ export async function importFile(
   } catch (error) {
     const cause = toRefusal(error as Error);
     if (!progress.hasBegun || !(cause instanceof AdminRefusal)) throw cause;
-    throw new AdminRefusal(
-      cause.code,
-      `Only part of the file was imported. Import it again to complete it. ${cause.message}`,
-    );
+    throw new AdminRefusal(cause.code, 'lists.partlyImported', { cause });
   }
 }
 

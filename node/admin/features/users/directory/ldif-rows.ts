@@ -78,15 +78,9 @@ const BETWEEN_ENTRIES = [
 
 function checkExportLine(line: number, key: string, value: string, isBetween: boolean): void {
   if (isBetween && key === 'result' && !/^0\b/.test(value))
-    throw new AdminRefusal(
-      'malformed',
-      `line ${line}: the export is incomplete (${value}). Export again as a user who can read all entries.`,
-    );
+    throw new AdminRefusal('malformed', 'lists.incompleteExport', { line, value });
   if (key === 'changetype' && !/add\s*$/i.test(value))
-    throw new AdminRefusal(
-      'malformed',
-      `line ${line}: this file contains changes (changetype: ${value}), not entries. Export the entries.`,
-    );
+    throw new AdminRefusal('malformed', 'lists.ldifChanges', { line, value });
 }
 
 const decoded = (base64: string): string =>

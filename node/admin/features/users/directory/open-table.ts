@@ -34,10 +34,7 @@ export async function openTable(
     return { ...workbook, format: 'xlsx', encoding: () => ({ encoding: 'utf-8', isAssumed: false }) };
   }
   if (start[0] === 0xd0 && start[1] === 0xcf && start[2] === 0x11)
-    throw new AdminRefusal(
-      'malformed',
-      'This is an .xls file or a password-protected workbook. Save it as .xlsx without a password, or as "CSV UTF-8".',
-    );
+    throw new AdminRefusal('malformed', 'tables.oldWorkbook');
   let decoded = { encoding: 'utf-8', isAssumed: false };
   async function* texts(): AsyncGenerator<string> {
     const decode = spreadsheetDecoder(encoding);
@@ -90,9 +87,9 @@ async function* chunksOf(input: Uint8Array): AsyncGenerator<Uint8Array> {
       yield chunk;
     }
   } catch {
-    throw new AdminRefusal('malformed', 'The compressed file is damaged.');
+    throw new AdminRefusal('malformed', 'tables.damagedArchive');
   }
-  if (size > FILE_BYTES_MAX) throw new AdminRefusal('malformed', 'The file is larger than 100 MB.');
+  if (size > FILE_BYTES_MAX) throw new AdminRefusal('malformed', 'tables.tooLarge');
 }
 
 const LINE_FEEDS = { 'utf-8': [0x0a], 'utf-16le': [0x0a, 0], 'utf-16be': [0, 0x0a] };

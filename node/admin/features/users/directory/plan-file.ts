@@ -168,10 +168,7 @@ function eventsOf(
 ): FilePlan['events'] {
   const { list, kind, size, idleRules } = preview;
   if (idleRules.length > 0 && !confirmed)
-    throw new AdminRefusal(
-      'not-allowed',
-      `These rules would no longer match any user. Review the preview and confirm it. ${idleRules.join('; ')}`,
-    );
+    throw new AdminRefusal('not-allowed', 'lists.rulesMatchNobody', { rules: idleRules.join('; ') });
   const steps = Array.from(slicesOf([...change.added, ...change.changed]), (set) => ({
     set,
     gone: [] as string[],

@@ -62,10 +62,10 @@ export function listOfFile(
   }
   const maintainer = maintainerOf(directory, maintainers, requestedName);
   if (maintainer === null) return requestedName;
-  throw new AdminRefusal(
-    'not-allowed',
-    `The directory ${maintainer} maintains the list ${requestedName} and would overwrite this import. Choose another list name.`,
-  );
+  throw new AdminRefusal('not-allowed', 'lists.maintainedByDirectory', {
+    directory: maintainer,
+    list: requestedName,
+  });
 }
 
 /** The name of the directory that maintains the list. A directory without groups leaves its group list to files. */
@@ -100,10 +100,11 @@ export function planList(
   const { list } = request;
   const known = directory.list(list);
   if (known?.state.kind && known.state.kind !== read.kind)
-    throw new AdminRefusal(
-      'not-allowed',
-      `The list ${known.name} contains ${known.state.kind}, but the file contains ${read.kind}. Choose another list name.`,
-    );
+    throw new AdminRefusal('not-allowed', 'lists.kindMismatch', {
+      list: known.name,
+      listKind: known.state.kind,
+      fileKind: read.kind,
+    });
   const before = known?.entries ?? new Map<string, ListEntry>();
   const change = listChange(before, read.entries, request);
   // Most syncs change nothing, so avoid rebuilding the index for them.

@@ -30,8 +30,7 @@ export async function planInWorker(
   request: ImportRequest,
   commit: FileJob['commit'],
 ): Promise<FilePlan> {
-  if (files >= FILES_MAX)
-    throw new AdminRefusal('unavailable', 'Several other files are being read. Try again in a minute.');
+  if (files >= FILES_MAX) throw new AdminRefusal('unavailable', 'lists.busy');
   files += 1;
   try {
     return await lock.run(() => run(models, request, commit));
@@ -73,10 +72,7 @@ async function run(models: ListModels, request: ImportRequest, commit: FileJob['
   const result = await pool.run(job, 'alone');
   await pool.stop(); // Its memory is free before the lists grow.
   if (result.kind !== 'done')
-    throw new AdminRefusal(
-      'malformed',
-      `The file cannot be read, and nothing was imported (${result.reason}). If it is very large, split it.`,
-    );
-  if ('refused' in result.report) throw new AdminRefusal(result.report.refused, result.report.message);
+    throw new AdminRefusal('malformed', 'lists.unreadable', { detail: result.reason });
+  if ('refused' in result.report) throw new AdminRefusal(result.report.refused, result.report);
   return result.report;
 }

@@ -52,11 +52,7 @@ export async function readFile(
     }
   }
   const read = pass.value;
-  if (read.kind === 'groups' && !forRules)
-    throw new AdminRefusal(
-      'malformed',
-      'This file lists groups and their members. Import it for rules instead.',
-    );
+  if (read.kind === 'groups' && !forRules) throw new AdminRefusal('malformed', 'lists.groupsOnly');
   if (seats && read.kind === 'people' && !hasRole(layout, 'name', 'first-name', 'last-name')) warn('noNames');
   const { encoding, isAssumed } = table.encoding();
   const data = head.filter(({ line }) => line > layout.headerLine);

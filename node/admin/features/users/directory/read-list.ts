@@ -6,6 +6,7 @@ import { withAncestorGroups } from '#domain/users/nested-groups.ts';
 import type { ListKind } from '#domain/users/people-list.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
+import { refusalText } from '#node/admin/server/api/refusal-text.ts';
 import type { Warn } from './import-warnings.ts';
 import { type KnownNames, UNKNOWN_MEMBER } from './known-names.ts';
 import { readGroups } from './read-groups.ts';
@@ -83,7 +84,9 @@ export function* readTable(
   if (entries.length === 0)
     throw new AdminRefusal(
       'malformed',
-      problems[0] ? `line ${problems[0].line}: ${problems[0].message}.` : 'This file contains no entries.',
+      problems[0]
+        ? refusalText('lists.invalidLine', { line: problems[0].line, problem: problems[0] })
+        : 'lists.empty',
     );
   const columns = kind === 'people' ? layout.columns : [];
   return {

@@ -1,6 +1,7 @@
 /** Reads users or groups from a directory server (LDAP, Active Directory). */
 
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { baseOf, domainDnOf } from '#node/platform/fetch/directory-base.ts';
 import type {
   DirectoryEntry,
@@ -63,7 +64,10 @@ export async function readServer(
   const result = await searchServer(fetch, request);
   if (result.kind !== 'ok') throw directoryRefusal(result);
   if (result.entries.length === 0)
-    throw new AdminRefusal('unknown', `The directory has no matching ${what} below ${base || 'its root'}.`);
+    throw new AdminRefusal('unknown', 'directories.noEntries', {
+      kind: what,
+      base: base || refusalText('directories.root'),
+    });
   return { file: fileOf(result.entries, what, columns, known), notAsked: result.notAsked ?? [] };
 }
 
@@ -150,13 +154,14 @@ const isAttribute = (name: string): boolean => /^[a-z][a-z0-9-]{0,99}$/i.test(na
 export const isCertificateFailure = ({ code = '' }: FetchFailure): boolean =>
   /CERT|ISSUER|SIGNATURE|ALTNAME/.test(code);
 
-export const causeOf = (failure: FetchFailure): string =>
+export const causeOf = (failure: FetchFailure): RefusalText =>
   isCertificateFailure(failure)
-    ? `its certificate is not trusted: specify your CA (--ca-file) and use the name that is in the certificate (${failure.detail})`
-    : failure.detail;
+    ? refusalText('directories.untrustedCertificate', { detail: failure.detail })
+    : quotedText(failure.detail);
 
 export const directoryRefusal = (failure: FetchFailure): AdminRefusal =>
   new AdminRefusal(
     failure.kind === 'refused' || failure.kind === 'too-large' ? 'not-allowed' : 'unavailable',
-    `The directory did not respond: ${causeOf(failure)}`,
+    'directories.searchFailed',
+    { cause: causeOf(failure) },
   );

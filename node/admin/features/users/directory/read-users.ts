@@ -92,11 +92,7 @@ export function* readUsers(
     if (signInColumn) warn('signInName', { line, column: signInColumn });
     const known = found.get(address);
     if (known && !hasRole(layout, 'group')) warn('repeated', { line, address });
-    if (!known && found.size === ROWS_MAX)
-      throw new AdminRefusal(
-        'malformed',
-        'The file lists more than 200,000 users. Split it into several lists.',
-      );
+    if (!known && found.size === ROWS_MAX) throw new AdminRefusal('malformed', 'lists.tooManyUsers');
     found.set(
       address,
       store({

@@ -76,7 +76,7 @@ export const isList = (head: readonly TableRow[], { columns, mapping = {} }: Col
 export function layoutOf(head: readonly TableRow[], choices: ColumnChoices, warn: Warn): TableLayout {
   const rows = head.slice(0, HEAD_ROWS).filter((row) => !isTypeLine(row));
   if (rows.some(({ cells }) => cells.length > COLUMNS_MAX))
-    throw new AdminRefusal('malformed', `The table has more than ${COLUMNS_MAX} columns.`);
+    throw new AdminRefusal('malformed', 'tables.tooManyColumns', { max: COLUMNS_MAX });
   const mapping = Object.entries(choices.mapping ?? {});
   const known = findHeader(rows, choices.columns, mapping);
   const firstData = rows.find(({ cells }) => cells.some(hasAddress));
@@ -92,10 +92,10 @@ export function layoutOf(head: readonly TableRow[], choices: ColumnChoices, warn
   const columns = columnsOf(titles, choices.columns, mapping);
   const unknown = mapping.find(([name]) => !columns.some((column) => isNamed(column, name)));
   if (unknown)
-    throw new AdminRefusal(
-      'malformed',
-      `The file has no column ${unknown[0]}. It has: ${columns.map(({ title }) => title).join(', ')}.`,
-    );
+    throw new AdminRefusal('malformed', 'tables.noColumn', {
+      column: unknown[0],
+      columns: columns.map(({ title }) => title),
+    });
   const guess = (index: number, role: ColumnRole): void => {
     const column = columns[index];
     if (!column || mapping.some(([name]) => isNamed(column, name))) return;
@@ -104,11 +104,7 @@ export function layoutOf(head: readonly TableRow[], choices: ColumnChoices, warn
   };
   if (!known && !identifiesUsers(columns)) guess(addressAt, 'address');
   if (!header && columns.length === 2 && columns[addressAt]?.role === 'address') guess(1 - addressAt, 'name');
-  if (!identifiesUsers(columns))
-    throw new AdminRefusal(
-      'malformed',
-      'No column has a header such as Mail or E-mail address or, for a list of groups, Group and Member.',
-    );
+  if (!identifiesUsers(columns)) throw new AdminRefusal('malformed', 'tables.noAddressColumn');
   if (header && firstData && firstData.line < header.line) warn('aboveHeader', { line: firstData.line });
   return { columns, headerLine: header?.line ?? -1 };
 }
@@ -153,10 +149,7 @@ function columnsOf(headers: readonly string[], selected: readonly string[], mapp
         : column;
     const chosen = chosenMeaning(choice, column.title);
     if (chosen) return { ...column, ...chosen };
-    throw new AdminRefusal(
-      'malformed',
-      `A column cannot be read as "${choice}". Choose one of: ${COLUMN_ROLES.join(', ')}, attribute:NAME.`,
-    );
+    throw new AdminRefusal('malformed', 'tables.unknownColumnRole', { value: choice, roles: COLUMN_ROLES });
   });
 }
 
@@ -177,8 +170,9 @@ export function rowOf({ columns, headerLine }: TableLayout, row: TableRow): Row 
 }
 
 const typeNameError = (line: number, title: string, cell: string): AdminRefusal =>
-  new AdminRefusal(
-    'malformed',
-    `line ${line}: the column ${title} has ${cell} instead of its values. Join them in PowerShell: ` +
-      `Select-Object mail, department, @{n='${title}'; e={$_.${title} -join ';'}}`,
-  );
+  new AdminRefusal('malformed', 'tables.typeName', {
+    line,
+    column: title,
+    value: cell,
+    command: `Select-Object mail, department, @{n='${title}'; e={$_.${title} -join ';'}}`,
+  });

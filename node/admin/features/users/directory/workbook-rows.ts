@@ -1,9 +1,11 @@
 /** Streams the rows of one sheet of an Excel workbook (.xlsx, ECMA-376). A formula yields its last calculated value. */
+
 import { posix } from 'node:path';
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib';
 import { type Entry, fromBufferPromise } from 'yauzl';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
+import { type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { cellText, columnOf, numberText } from '#node/formats/documents/sheet-cells.ts';
 import { type Attributes, type XmlHandler, xmlParser } from '#node/formats/documents/xml-parser.ts';
 import type { Warn } from './import-warnings.ts';
@@ -13,14 +15,11 @@ const PARTS_MAX = 10_000;
 const COLUMNS_MAX = 1000;
 const LONG_STRING_CHARS = 300; // From here on, deflating saves more than it adds.
 
-const unreadable = (why: string): AdminRefusal =>
-  new AdminRefusal(
-    'malformed',
-    `The workbook cannot be read: ${why}. Save it again as .xlsx or "CSV UTF-8".`,
-  );
+const unreadable = (problem: RefusalText): AdminRefusal =>
+  new AdminRefusal('malformed', 'tables.unreadableWorkbook', { problem });
 
 function throwUnreadable(error: unknown): never {
-  throw error instanceof AdminRefusal ? error : unreadable('it is damaged');
+  throw error instanceof AdminRefusal ? error : unreadable(refusalText('tables.workbook.damaged'));
 }
 
 /** Parses a part of the archive, pausing after each chunk. */
@@ -71,8 +70,7 @@ export async function openWorkbook(
     requested === null
       ? await firstList()
       : all.find(({ name }) => name.toLowerCase() === requested.toLowerCase());
-  if (!chosen)
-    throw new AdminRefusal('malformed', `The workbook has no such sheet. It has: ${sheets.join(', ')}.`);
+  if (!chosen) throw new AdminRefusal('malformed', 'tables.noSheet', { sheets });
   const others = sheets.filter((name) => name !== chosen.name);
   if (requested === null && others.length > 0) warn('otherSheets', { sheet: chosen.name, others });
   return { sheets, sheet: chosen.name, rows: (warnOfRow) => rowsOf(chosen.path, warnOfRow) };
@@ -82,19 +80,15 @@ async function openArchive(bytes: Uint8Array): Promise<ParsePart> {
   const archive = await fromBufferPromise(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length), {
     lazyEntries: true,
   });
-  if (archive.entryCount > PARTS_MAX) throw unreadable('it has too many parts');
+  if (archive.entryCount > PARTS_MAX) throw unreadable(refusalText('tables.workbook.tooManyParts'));
   const parts = new Map<string, Entry>();
   for await (const entry of archive.eachEntry()) parts.set(entry.fileName.toLowerCase(), entry);
-  if (!parts.has('xl/workbook.xml'))
-    throw new AdminRefusal(
-      'malformed',
-      'This is a ZIP archive or an office document, but not an Excel workbook. Save it as .xlsx or "CSV UTF-8".',
-    );
+  if (!parts.has('xl/workbook.xml')) throw new AdminRefusal('malformed', 'tables.notWorkbook');
   return async function* (path, handler) {
     const entry = parts.get(path.toLowerCase());
-    if (!entry) throw unreadable('a part is missing');
+    if (!entry) throw unreadable(refusalText('tables.workbook.partMissing'));
     // Unpacking stops at the declared size, so a part gains nothing by understating it.
-    if (entry.uncompressedSize > PART_BYTES_MAX) throw unreadable('it is larger than 200 MB when unpacked');
+    if (entry.uncompressedSize > PART_BYTES_MAX) throw unreadable(refusalText('tables.workbook.tooLarge'));
     const [parser, decoder] = [xmlParser(handler), new TextDecoder()];
     let checksum = 0;
     try {
@@ -106,7 +100,7 @@ async function openArchive(bytes: Uint8Array): Promise<ParsePart> {
     } catch (error) {
       throwUnreadable(error);
     }
-    if (checksum !== entry.crc32) throw unreadable('it is damaged');
+    if (checksum !== entry.crc32) throw unreadable(refusalText('tables.workbook.damaged'));
   };
 }
 
@@ -160,7 +154,8 @@ async function* sheetRows(
         isFormula && (value === '' ? type !== 'str' : isStale && type === 'n' && value === '0');
       if (isUncalculated) warn('uncalculated', { line });
       if (isUncalculated || value === '') return;
-      if (!(column >= 0 && column < COLUMNS_MAX)) throw unreadable(`it has more than ${COLUMNS_MAX} columns`);
+      if (!(column >= 0 && column < COLUMNS_MAX))
+        throw unreadable(refusalText('tables.workbook.tooManyColumns', { max: COLUMNS_MAX }));
       if (type === 'b') cells[column] = value === '1' ? 'TRUE' : 'FALSE';
       else if (type === 'n') cells[column] = numberText(value);
       else cells[column] = type === 's' ? strings(Number(value)) : value;

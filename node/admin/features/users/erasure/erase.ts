@@ -129,10 +129,7 @@ async function eraseInRounds(
       for (const id of toErase[kind] ?? []) await step[kind](id, metaForStep(roundActor, `${kind}|${id}`));
     await wait(SETTLE_MS);
   }
-  throw new AdminRefusal(
-    'conflict',
-    'New mail keeps creating keys or passwords for this address. The erasure resumes automatically when that stops.',
-  );
+  throw new AdminRefusal('conflict', 'erasure.mailKeepsArriving');
 }
 
 export function choosePseudonym({ erasures, people }: ReadModels, { address, aliases }: Identity): Pseudonym {

@@ -86,8 +86,8 @@ export function erasureService(deps: ErasureDeps) {
       const { preview, identity } = await previewOf(deps, request.address).catch(throwRefusal);
       const { address, isPossible, waiting, remains } = preview;
       if (addressKey(request.confirm) !== address)
-        throw new AdminRefusal('not-allowed', `Nothing was erased. To confirm, type the address: ${address}`);
-      if (!isPossible) throw new AdminRefusal('unknown', 'There is no erasable data for this address.');
+        throw new AdminRefusal('not-allowed', 'erasure.notConfirmed', { address });
+      if (!isPossible) throw new AdminRefusal('unknown', 'erasure.noData');
       if (!request.despiteWaiting) requireNoPendingMail(waiting);
       willRecord(deps, 'PseudonymChosen');
       await withApproval(deps, { act: 'erase-person', about: requestFor(identity) }, by, () =>
@@ -109,13 +109,9 @@ export function erasureService(deps: ErasureDeps) {
       const address = addressKey(addressOf(input));
       const ended = erasures.of(address).filter((item) => item.underWay === null);
       const found = ended.findLast((item) => position === null || String(item.position) === position);
-      if (!found) throw new AdminRefusal('unknown', 'No erasure of this address has been completed.');
+      if (!found) throw new AdminRefusal('unknown', 'erasure.noStatement');
       const proof = await erasureProof(deps.ledger, found.position, address).catch(throwRefusal);
-      if (proof === null)
-        throw new AdminRefusal(
-          'not-allowed',
-          'A later erasure has redacted this statement. Existing copies still verify.',
-        );
+      if (proof === null) throw new AdminRefusal('not-allowed', 'erasure.statementRedacted');
       return proof;
     },
   };
@@ -144,13 +140,8 @@ async function previewOf(
   input: string,
 ): Promise<{ preview: ErasurePreview; identity: Identity }> {
   const address = addressKey(addressOf(input));
-  if (domainOfKeys(address) !== null)
-    throw new AdminRefusal(
-      'not-allowed',
-      'This address holds the keys of a whole mail domain and does not belong to a user.',
-    );
-  if (isPseudonym(address))
-    throw new AdminRefusal('not-allowed', 'This is the pseudonym of an erased address.');
+  if (domainOfKeys(address) !== null) throw new AdminRefusal('not-allowed', 'erasure.domainAddress');
+  if (isPseudonym(address)) throw new AdminRefusal('not-allowed', 'erasure.pseudonym');
   await awaitReadModels(deps);
   const [data, waiting, hasTraces] = await Promise.all([
     findPersonalData(deps, address),
@@ -163,10 +154,7 @@ async function previewOf(
   const isUnderWay = Boolean(models.erasures.lastOf(address)?.underWay);
   if (redaction.tooLong && !isUnderWay) {
     const { category, events } = redaction.tooLong;
-    throw new AdminRefusal(
-      'not-allowed',
-      `This address cannot be erased: one of its records (${category}) has ${events} events, which is more than the event log can redact in one step. Nothing was erased.`,
-    );
+    throw new AdminRefusal('not-allowed', 'erasure.tooManyEvents', { category, count: events });
   }
   const goes = countsOf(data.goes);
   const events = redaction.changes.length;
@@ -232,15 +220,9 @@ async function pendingMailOf({ queue }: ErasureDeps, address: string): Promise<E
 }
 
 function requireNoPendingMail({ mails, silent }: ErasurePreview['waiting']): void {
-  if (mails === 0 && silent.length === 0) return;
-  const what =
-    mails > 0
-      ? `Mail from or to this address is still pending (${mails})`
-      : `Mail may be pending on ${silent.join(', ')}, which is not responding`;
-  throw new AdminRefusal(
-    'not-allowed',
-    `${what}. It may be unreadable after the erasure. Deliver it first, or confirm with --despite-waiting.`,
-  );
+  if (mails > 0) throw new AdminRefusal('not-allowed', 'erasure.mailPending', { count: mails });
+  if (silent.length > 0)
+    throw new AdminRefusal('not-allowed', 'erasure.mailMayBePending', { gateways: silent });
 }
 
 /** Resumes interrupted erasures on behalf of the operator who started them. */

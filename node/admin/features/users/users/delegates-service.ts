@@ -35,7 +35,7 @@ export function delegatesService(deps: ServiceDeps) {
   const internalAddress = (text: string): string => {
     const address = addressOf(text);
     if (models.people.domainOf(address)) return address;
-    throw new AdminRefusal('not-allowed', `${address} is not in any of your mail domains.`);
+    throw new AdminRefusal('not-allowed', 'users.addressOutside', { address });
   };
   /** Operators have no address, so this goes by their sign-in name and full name. */
   function isOperatorsOwn(address: string, by: Actor): boolean {
@@ -57,18 +57,12 @@ export function delegatesService(deps: ServiceDeps) {
   ): Delegation {
     const [address, deputy] = [internalAddress(names.address), internalAddress(names.deputy)];
     if (models.people.organisationOf(address) !== models.people.organisationOf(deputy))
-      throw new AdminRefusal('not-allowed', 'A delegate must belong to the same organisation.');
+      throw new AdminRefusal('not-allowed', 'delegates.otherOrganisation');
     if (isOperatorsOwn(deputy, by))
-      throw new AdminRefusal(
-        'not-allowed',
-        `${deputy} appears to be your own address. Ask another operator to appoint you.`,
-      );
+      throw new AdminRefusal('not-allowed', 'delegates.selfAppointed', { address: deputy });
     const delegation = { address, deputy, from: fromMs, until: untilMs, keepsMail, withPrivate };
     if (formsCycle(delegation, (absent) => models.deputies.of(absent)))
-      throw new AdminRefusal(
-        'not-allowed',
-        `${deputy} is also absent during that period, so the mail would be forwarded in a loop.`,
-      );
+      throw new AdminRefusal('not-allowed', 'delegates.loop', { address: deputy });
     const decision = deputyDecider.decide({ type: 'AppointDeputy', ...delegation, at: by.atMs }, null);
     if (decision.kind === 'refused') throw refusal(decision.refusal);
     return delegation;

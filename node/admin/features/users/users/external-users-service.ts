@@ -99,8 +99,7 @@ export function externalUsersService(deps: ServiceDeps) {
       const key = addressKey(addressOf(address));
       const accounts = models.webmail.accountsOf(key).filter(({ status }) => status === 'open');
       const pairs = [...models.pdf.pairs()].filter(({ recipient }) => addressKey(recipient) === key);
-      if (accounts.length + pairs.length === 0)
-        throw new AdminRefusal('unknown', 'This address has no webmail account or PDF password yet.');
+      if (accounts.length + pairs.length === 0) throw new AdminRefusal('unknown', 'users.noExternalAccount');
       for (const stream of accounts.map(streamOfAccount)) {
         const command = { type: 'SetWebmailLanguage', language } as const;
         await perform(deps, webmailAccountDecider, stream, command, metaForStep(by, stream));

@@ -12,13 +12,13 @@ function onlyOne(text: string): string {
 /** Accepts forms such as `Jo Doe <jo@example.org>`, and surrounding spaces. */
 export function addressOf(text: string): string {
   const parsed = parseMailbox(onlyOne(text));
-  if (!parsed.ok) throw new AdminRefusal('malformed', `${text} is not an email address.`);
+  if (!parsed.ok) throw new AdminRefusal('malformed', 'input.invalidAddress', { value: text });
   return parsed.address.text;
 }
 
 /** Also accepts `@Example.org`. */
 export function domainOf(text: string): string {
   const domain = canonicalDomain(onlyOne(text).replace(/^@/, ''));
-  if (domain === null) throw new AdminRefusal('malformed', `${text} is not a domain name.`);
+  if (domain === null) throw new AdminRefusal('malformed', 'input.invalidDomain', { value: text });
   return domain;
 }

@@ -133,7 +133,7 @@ export function usersService(deps: ServiceDeps) {
     async enroll({ address, name }: { address: string; name: string }, by: Actor) {
       const canonical = addressOf(address);
       const domain = models.people.domainOf(canonical);
-      if (!domain) throw new AdminRefusal('not-allowed', 'This address is not in any of your mail domains.');
+      if (!domain) throw new AdminRefusal('not-allowed', 'users.notInternal');
       const { language } = domain.settings;
       const command = { type: 'EnrolPerson' as const, address: canonical, name, language, at: by.atMs };
       const stream = personStream(canonical);
@@ -178,7 +178,7 @@ export function usersService(deps: ServiceDeps) {
     async setDomainLanguage({ domain, language }: { domain: string; language: MailLanguage }, by: Actor) {
       const canonical = domainOf(domain);
       const known = [...models.people.domains()].find((row) => row.domain === canonical);
-      if (!known) throw new AdminRefusal('unknown', 'This is not one of your mail domains.');
+      if (!known) throw new AdminRefusal('unknown', 'domains.notFound');
       await changeDomain(domain, { type: 'ChangeMailDomain', settings: { ...known.settings, language } }, by);
     },
     setRecipientCheck: ({ domain, check }: { domain: string; check: RecipientCheck }, by: Actor) =>

@@ -9,7 +9,7 @@ const all = { authorities: true, signing: true, decryption: true, dkim: true };
 describe('a token that cannot decrypt with RSA', () => {
   it('is rejected for decryption keys while any domain has RSA keys', () => {
     const said = missingCapability(lacks, all, { authorities: ['rsa'], people: ['ec', 'rsa'] });
-    assert.match(said ?? '', /lacks CKM_RSA_X_509 .* decryption .* certificate profile/);
+    assert.match(said?.message ?? '', /lacks CKM_RSA_X_509 .* decryption .* certificate profile/);
   });
 
   it('is accepted for signing keys, and for elliptic curve decryption keys', () => {

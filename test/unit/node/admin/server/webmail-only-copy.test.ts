@@ -27,17 +27,26 @@ it('a server may leave if it is empty, or a remaining one has all its mailboxes'
 
 it('a copy does not count if it is incomplete, unreachable or leaving too', () => {
   const copy = server('new', { hasAllOf: ['old'] });
-  assert.match(onlyCopyOn('old', ['new'], [server('old'), server('new')]) ?? '', /No other webmail server/);
-  assert.match(onlyCopyOn('old', ['new'], [server('old'), { ...copy, problem: away }]) ?? '', /No other/);
-  assert.match(onlyCopyOn('old', [], [server('old'), copy]) ?? '', /the only copy/);
+  assert.match(
+    onlyCopyOn('old', ['new'], [server('old'), server('new')])?.message ?? '',
+    /No other webmail server/,
+  );
+  assert.match(
+    onlyCopyOn('old', ['new'], [server('old'), { ...copy, problem: away }])?.message ?? '',
+    /No other/,
+  );
+  assert.match(onlyCopyOn('old', [], [server('old'), copy])?.message ?? '', /the only copy/);
 });
 
 it('a server that is silent or has uncollected replies is never known to be copied', () => {
   const copy = server('new', { hasAllOf: ['old'] });
-  assert.match(onlyCopyOn('old', ['new'], [copy]) ?? '', /not responding/);
-  assert.match(onlyCopyOn('old', ['new'], [server('old', { problem: away }), copy]) ?? '', /not responding/);
+  assert.match(onlyCopyOn('old', ['new'], [copy])?.message ?? '', /not responding/);
+  assert.match(
+    onlyCopyOn('old', ['new'], [server('old', { problem: away }), copy])?.message ?? '',
+    /not responding/,
+  );
   const withReply = server('old', { counts: { ...counts, posts: 1 } });
-  assert.match(onlyCopyOn('old', ['new'], [withReply, copy]) ?? '', /replies/);
+  assert.match(onlyCopyOn('old', ['new'], [withReply, copy])?.message ?? '', /replies/);
 });
 
 it('gateways with long, similar names get distinct and valid server names', () => {

@@ -3,6 +3,7 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
@@ -14,6 +15,7 @@ import { directoryService } from '#node/admin/features/users/directory/directory
 import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
 import { type RealParts, realParts } from '../../../../../support/node/admin/server/real-parts.ts';
 import { type RunningWeb, runningWeb } from '../../../../../support/node/admin/server/running-web.ts';
@@ -277,7 +279,7 @@ describe('an idempotency key', () => {
 
   it('runs an interrupted change again only if it recorded nothing', async () => {
     const fail = (): never => {
-      throw new AdminRefusal('unavailable', 'away');
+      throw new AdminRefusal('unavailable', quotedText('away'));
     };
     for (const [when, then] of [
       ['before', 'done'],

@@ -26,6 +26,7 @@ import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { peerRequestTable } from '#node/admin/server/api/gateway-requests.ts';
 import type { OtherGateways } from '#node/admin/server/api/other-gateways.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { perform } from '#node/admin/server/api/service-deps.ts';
 import { type RealParts, realParts } from '../../../../../../support/node/admin/server/real-parts.ts';
 import { make } from '../../../../../../support/node/formats/crypto/x509/made-certificate.ts';
@@ -111,7 +112,7 @@ it('lets a retry release an undeliverable message only for callers who may relea
 it('does not raise the log format to give an approval back', async () => {
   const release = () =>
     withApproval(stage.parts, { act: 'release-held-mail', about: {} }, stage.by('anna'), () =>
-      Promise.reject(new AdminRefusal('unknown', 'gone')),
+      Promise.reject(new AdminRefusal('unknown', quotedText('gone'))),
     );
   await assert.rejects(release(), NEEDED);
   await approveNewest();
@@ -168,11 +169,11 @@ it('gives the approval back if the action is rejected, and raises no alert until
 
 it('keeps the approval used if the action may have had an effect', async () => {
   const failures = {
-    timeout: () => Promise.reject(new AdminRefusal('unavailable', 'failed')),
+    timeout: () => Promise.reject(new AdminRefusal('unavailable', quotedText('failed'))),
     bug: () => Promise.reject(new Error('failed')),
     async halfway() {
       await services.people.addDomain({ domain: 'half.example' }, stage.by('anna'));
-      throw new AdminRefusal('conflict', 'failed');
+      throw new AdminRefusal('conflict', quotedText('failed'));
     },
   };
   for (const [name, run] of Object.entries(failures)) {

@@ -1,4 +1,5 @@
 /** What `cluster init` says about the settings: beforehand, and when one of its steps fails. */
+
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -7,6 +8,7 @@ import { after, it } from 'node:test';
 import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
 import { settingsSharing } from '#node/admin/features/system/settings/share-settings.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { writeSettings } from '#node/platform/config/edit-settings.ts';
 import { loadSettings } from '#node/platform/config/load-settings.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
@@ -26,7 +28,7 @@ async function initFailingAt(step: Step, keepSettings = false): Promise<[string,
   const append: typeof memory.append = (...request) => {
     const isFirst = memory.events.size === 0;
     if (step === (isFirst && !keepSettings ? 'sharing' : 'defaults'))
-      throw new AdminRefusal('not-writable', 'No majority.');
+      throw new AdminRefusal('not-writable', quotedText('No majority.'));
     return memory.append(...request);
   };
   const ledger = { ...memory, append, head: async () => ({ position: 1n }) };

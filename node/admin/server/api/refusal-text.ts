@@ -1,0 +1,74 @@
+/**
+ * The texts of refusals: a code from `locales/<language>/admin/errors.json` with its facts, next to the English text that the API and
+ * the CLI return. See docs/development/adr/0022-messages-are-codes.md.
+ */
+import {
+  type Catalogue,
+  type CodeOf,
+  catalogueEntries,
+  createFormatter,
+  type Format,
+  type Message,
+  type Param,
+} from '#domain/kernel/text/message.ts';
+import clusterCatalogue from '#locales/en/admin/cluster-errors.json' with { type: 'json' };
+import catalogue from '#locales/en/admin/errors.json' with { type: 'json' };
+import type { Cause, RefusalFacts } from './refusal-facts.ts';
+
+export interface RefusalText {
+  /** In English. */
+  readonly message: string;
+  readonly messageCode: Message;
+}
+
+export type TextCode = CodeOf<typeof catalogue.refused>;
+
+/** The code of a text without placeholders. */
+export type PlainTextCode = Exclude<TextCode, keyof RefusalFacts>;
+
+export type FactsArgument<Code extends TextCode> = [Code] extends [keyof RefusalFacts]
+  ? [facts: RefusalFacts[Code]]
+  : [];
+
+type Fact = Cause | number | readonly string[];
+
+// Both are built on first use, because most CLI commands that load this module never need them.
+let format: Format<typeof catalogue.refused> | undefined;
+let codesByText: ReadonlyMap<string, string> | undefined;
+
+export function refusalText<Code extends TextCode>(code: Code, ...[facts]: FactsArgument<Code>): RefusalText {
+  format ??= createFormatter(catalogue.refused);
+  if (!facts) return { message: format(code), messageCode: { code: `refused.${code}` } };
+  const english: Record<string, Param> = {};
+  const params: Record<string, Param> = {};
+  for (const [name, fact] of Object.entries<Fact>(facts)) {
+    const isText = typeof fact === 'object' && 'message' in fact;
+    english[name] = isText ? fact.message : fact;
+    params[name] = isText ? (findMessageCode(fact) ?? fact.message) : fact;
+  }
+  return { message: format(code, english), messageCode: { code: `refused.${code}`, params } };
+}
+
+/** Errors from other processes and gateways carry only English text. It has a code if a catalogue contains exactly that text. */
+export function findMessageCode({ message, messageCode }: Exclude<Cause, string>): Message | undefined {
+  if (messageCode) return messageCode;
+  codesByText ??= new Map(
+    [catalogue, clusterCatalogue].flatMap((texts: Catalogue) =>
+      catalogueEntries(texts).map(([code, text]) => [text, code] as const),
+    ),
+  );
+  const code = codesByText.get(message);
+  return code === undefined ? undefined : { code };
+}
+
+/** For a text that another process or program wrote. Unless it has a code, it is shown as it is in every language. */
+export function quotedText(cause: Cause): RefusalText {
+  const source = typeof cause === 'string' ? { message: cause } : cause;
+  const messageCode = findMessageCode(source);
+  const { message } = source;
+  return messageCode ? { message, messageCode } : refusalText('general.quoted', { text: message });
+}
+
+/** Joins one or more texts with semicolons. */
+export const joinTexts = (texts: readonly RefusalText[]): RefusalText =>
+  texts.reduce((first, rest) => refusalText('general.sequence', { first, rest }));

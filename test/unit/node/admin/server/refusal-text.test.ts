@@ -1,0 +1,83 @@
+/** A refusal has one English text for the API and the CLI, and a code from which the admin UI shows it in its own language. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { it } from 'node:test';
+import { createInstance } from 'i18next';
+import { catalogueEntries } from '#domain/kernel/text/message.ts';
+import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import { joinTexts, quotedText, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
+import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
+import { adminTexts } from '#test/support/admin-texts.ts';
+import { reasonText } from '../../../../../admin-ui/src/api/reasons.ts';
+
+const t = await createInstance().init({
+  lng: 'de',
+  nsSeparator: false,
+  resources: { de: { translation: adminTexts('de') } },
+});
+
+/** The English and the German text, with the code as it arrives in a response. */
+const bothTexts = ({ message, messageCode }: RefusalText): string[] => [
+  message,
+  reasonText(JSON.parse(JSON.stringify(messageCode)), message, t),
+];
+
+const placeholders = (text: string): string[] => [...new Set(text.match(/(?<=\{\{)\w+(?=\}\})/g))].sort();
+
+it('fills in the facts, and never expands a placeholder inside one', () => {
+  const error = new AdminRefusal('unknown', 'operators.unknownRole', {
+    role: '{{roles}}',
+    roles: ['a', 'b'],
+  });
+  assert.deepEqual(bothTexts(error), [
+    'Unknown role {{roles}}. Available roles: a, b.',
+    'Unbekannte Rolle {{roles}}. Verfügbare Rollen: a, b.',
+  ]);
+});
+
+it('translates a refusal inside another, and quotes any other error', () => {
+  const wrap = (cause: Error) => bothTexts(refusalText('cluster.created', { cause }));
+  assert.deepEqual(wrap(refusal('no-draft')), [
+    'The cluster is created. There is no draft.',
+    'Der Cluster wurde erstellt. Es gibt keinen Entwurf.',
+  ]);
+  assert.deepEqual(wrap(new Error('EACCES')), [
+    'The cluster is created. EACCES',
+    'Der Cluster wurde erstellt. EACCES',
+  ]);
+  assert.deepEqual(bothTexts(joinTexts([quotedText('550 no'), refusalText('dkim.record.missing')])), [
+    '550 no; no record found',
+    '550 no; kein Eintrag gefunden',
+  ]);
+});
+
+it("translates a decider's refusal, also one that another process reports as text", () => {
+  assert.deepEqual(bothTexts(refusal('not-a-ca')), ['not a ca.', 'Dies ist keine CA.']);
+  assert.deepEqual(bothTexts(quotedText(refusedBecause('last-gateway').message)), [
+    'The cluster cannot continue without this gateway.',
+    'Ohne dieses Gateway kann der Cluster nicht weiterarbeiten.',
+  ]);
+});
+
+it('does not translate a fact that happens to equal a text', () => {
+  const [, german] = bothTexts(refusalText('operators.noRole', { role: 'none' }));
+  assert.equal(german, 'Die Rolle none existiert nicht.');
+});
+
+it('declares exactly the placeholders of each text as its facts', () => {
+  const source = readFileSync('node/admin/server/api/refusal-facts.ts', 'utf8');
+  const declared = [...source.matchAll(/'([\w.-]+)': \{([^}]*)\}/g)].map(([, code, facts]) => [
+    code,
+    facts.match(/\w+(?=:)/g).sort(),
+  ]);
+  const needed = catalogueEntries(adminTexts('en').refused)
+    .map(([code, text]) => [code, placeholders(text)])
+    .filter(([, names]) => names.length > 0);
+  assert.deepEqual(Object.fromEntries(declared), Object.fromEntries(needed));
+});
+
+it('gives each field message its own text, by which the server finds its code', () => {
+  const texts = Object.values(adminTexts('en').invalid);
+  assert.equal(new Set(texts).size, texts.length);
+});
