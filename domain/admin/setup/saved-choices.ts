@@ -6,20 +6,20 @@ interface RulesAnswer {
   readonly rules?: { readonly book: string; readonly always: string[] } | null | undefined;
 }
 
-/** The saved choices, or those that the wizard shows for a saved template. */
-function savedChoices({ encryption, rules }: RulesAnswer): RuleChoices {
-  return (
-    encryption ?? {
-      always: rules?.book === 'everything-or-pdf',
-      keyword: true,
-      content: [],
-      encryptUnreadable: true,
-      senders: rules?.always ?? [],
-      withoutKey: 'pdf',
-      otherMail: 'encrypt-if-possible',
-      journalArchives: [],
-    }
-  );
+/** The saved choices, or those that the wizard shows for a saved template. Null if there is no answer yet. */
+export function savedChoices({ encryption, rules }: RulesAnswer): RuleChoices | null {
+  if (encryption) return encryption;
+  if (!rules) return null;
+  return {
+    always: rules.book === 'everything-or-pdf',
+    keyword: true,
+    content: [],
+    encryptUnreadable: true,
+    senders: rules.always,
+    withoutKey: 'pdf',
+    otherMail: 'encrypt-if-possible',
+    journalArchives: [],
+  };
 }
 
 /** The wizard saves an untouched answer again in its own form, which must not count as a change. */
@@ -28,8 +28,9 @@ export function isSameRulesAnswer(a: RulesAnswer, b: RulesAnswer): boolean {
 }
 
 function canonical(answer: RulesAnswer): string {
-  if (!answer.encryption && !answer.rules) return '';
-  const { content, journalWithoutTls = false, ...others } = savedChoices(answer);
+  const saved = savedChoices(answer);
+  if (saved === null) return '';
+  const { content, journalWithoutTls = false, ...others } = saved;
   const choices = { ...others, content: content.toSorted(), journalWithoutTls };
   return JSON.stringify(choices, Object.keys(choices).sort());
 }

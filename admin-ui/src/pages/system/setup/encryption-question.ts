@@ -34,21 +34,16 @@ const checkedIf = (isChecked: boolean): string => (isChecked ? CHECKED : '');
 const usesBuiltInWebmail = ({ withoutKey }: Values, { hasWebmailServer }: SetupState): boolean =>
   withoutKey.startsWith('webmail') && !hasWebmailServer;
 
-/** The saved choices, or those that come closest to a saved template. */
-function savedChoices({ encryption, rules }: Answers): Choices {
-  return (
-    encryption ?? {
-      always: rules?.book === 'everything-or-pdf',
-      keyword: true,
-      content: [],
-      encryptUnreadable: true,
-      senders: rules?.always ?? [],
-      withoutKey: rules ? 'pdf' : 'webmail-email',
-      otherMail: rules ? 'encrypt-if-possible' : 'unchanged',
-      journalArchives: [],
-    }
-  );
-}
+const DEFAULT_CHOICES: Choices = {
+  always: false,
+  keyword: true,
+  content: [],
+  encryptUnreadable: true,
+  senders: [],
+  withoutKey: 'webmail-email',
+  otherMail: 'unchanged',
+  journalArchives: [],
+};
 
 function webmailFields({ https }: Values, { answers, hostname }: SetupState): (Field | false)[] {
   return [
@@ -76,8 +71,8 @@ export const encryptionQuestion: Question<Name> = {
   isTestable: false,
   isAnswered: ({ encryption, rules }) => Boolean(encryption ?? rules),
 
-  initialValues({ answers }) {
-    const choices = savedChoices(answers);
+  initialValues({ answers, encryption }) {
+    const choices = encryption ?? DEFAULT_CHOICES;
     const { webmail } = answers;
     return {
       always: checkedIf(choices.always),

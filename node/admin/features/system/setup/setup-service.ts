@@ -3,6 +3,7 @@
 import { randomUUID } from 'node:crypto';
 import { isIP } from 'node:net';
 import { type Answers, firstRunDecider, firstRunStream } from '#domain/admin/setup/first-run.ts';
+import { savedChoices } from '#domain/admin/setup/saved-choices.ts';
 import { DEFAULT_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
 import { hostnamesOf } from '#node/admin/features/system/endpoints/gateway-endpoints.ts';
 import { type GatewaysDeps, knownGateways } from '#node/admin/features/system/endpoints/known-gateways.ts';
@@ -76,6 +77,7 @@ export function setupService(deps: SetupDeps) {
       const [firstDomain] = models.people.domains();
       return {
         answers,
+        encryption: savedChoices(answers),
         tryOut,
         hostname,
         domains,

@@ -10,6 +10,8 @@ import type { Finding } from './findings.ts';
 
 export interface SetupState {
   readonly answers: Answers;
+  /** The answer about encryption, also if it was given as a template in `answers.rules`. Null if there is none. */
+  readonly encryption: RuleChoices | null;
   /** Whether to offer the setup: in demo mode, unless it was declined or the gateway was configured another way. */
   readonly isOffered: boolean;
   readonly tryOut: boolean;
