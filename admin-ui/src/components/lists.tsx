@@ -12,6 +12,7 @@ import { type FieldProps, SearchField, SelectField } from './fields.tsx';
 import { EmptyState, Surface } from './layout.tsx';
 import { applyView, type Column, fetchAllPages, type ListView, textOf } from './list-view.ts';
 import { QueryResult } from './query-result.tsx';
+import { type RowButtonsProps, useRowButtons } from './row-buttons.tsx';
 import { Table, type TableProps } from './table.tsx';
 import { Caption, Hint } from './text.tsx';
 import { useRestoredState } from './use-restored-state.ts';
@@ -33,7 +34,7 @@ interface FrameProps {
   readonly empty?: ReactNode;
 }
 
-interface DataTableProps<Row> extends TableProps<Row>, FrameProps {
+interface DataTableProps<Row> extends TableProps<Row>, FrameProps, RowButtonsProps<Row> {
   /** The table is part of another surface. */
   readonly bare?: boolean;
   /** The order of the rows has a meaning, so they cannot be sorted. */
@@ -64,6 +65,7 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
     setView({ ...view, ...change });
     setPage(0);
   };
+  const { rowActions, dialog } = useRowButtons(props);
   const content = (
     <>
       {(hasFields || toolbar) && (
@@ -75,6 +77,7 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
       <Table
         {...props}
         columns={columns}
+        rowActions={rowActions}
         rows={matching.slice(page * PAGE_ROWS, (page + 1) * PAGE_ROWS)}
         order={view.order}
         onOrder={ordered || rows.length < 2 ? undefined : (order) => onView({ order })}
@@ -91,6 +94,7 @@ export function DataTable<Row>(props: DataTableProps<Row>) {
         </div>
       )}
       {truncationNote && <Caption className="sg-table-bar">{truncationNote}</Caption>}
+      {dialog}
     </>
   );
   if (bare) return content;
@@ -182,7 +186,7 @@ interface PageRequest {
   readonly order?: string;
 }
 
-interface PagedTableProps<Row> extends Omit<TableProps<Row>, 'rows'>, FrameProps {
+interface PagedTableProps<Row> extends Omit<TableProps<Row>, 'rows'>, FrameProps, RowButtonsProps<Row> {
   readonly placeholder: string;
   /** The table is one section of a page, so a short one has no toolbar or footer. */
   readonly compact?: boolean;
@@ -221,6 +225,7 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
   else if (page > 0 && !query.isPlaceholderData && query.data?.rows.length === 0) setPage(page - 1);
   const [wasLong, setWasLong] = useState(false);
   if (!wasLong && (query.data?.total ?? 0) > SHORT_LIST_ROWS_MAX) setWasLong(true);
+  const { rowActions, dialog } = useRowButtons(props);
   const hasBars = !props.compact || wasLong;
   return (
     <Surface title={props.title} aside={props.aside} flush>
@@ -240,7 +245,7 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
       <QueryResult query={query}>
         {({ rows, total }) => (
           <>
-            <Table {...props} rows={rows} order={order} onOrder={setOrder} />
+            <Table {...props} rowActions={rowActions} rows={rows} order={order} onOrder={setOrder} />
             {total === 0 && (search === '' ? (props.empty ?? <NoResults />) : <NoResults />)}
             {total > 0 && hasBars && (
               <div className="sg-table-bar">
@@ -259,6 +264,7 @@ export function PagedTable<Row>(props: PagedTableProps<Row>) {
           </>
         )}
       </QueryResult>
+      {dialog}
     </Surface>
   );
 }

@@ -9,7 +9,7 @@ import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DomainLink } from '#ui/components/address-link.tsx';
-import { AddButton, DangerButton, RowButton } from '#ui/components/buttons.tsx';
+import { AddButton } from '#ui/components/buttons.tsx';
 import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { PageHeader } from '#ui/components/layout.tsx';
@@ -17,6 +17,7 @@ import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { organisationName } from '#ui/components/organisation-select.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { AssignListDialog } from './assign-list-dialog.tsx';
 
@@ -32,18 +33,26 @@ export function OrganisationsPage() {
   const can = useCan();
   const query = useQuery(trpc.organisations.list.queryOptions());
   const [step, setStep] = useState<Step | null>(null);
-  const [listOwner, setListOwner] = useState<string | null>(null);
   const domainsOfOthers = (name: string): string[] =>
     query.data?.flatMap((one) => (one.name === name ? [] : one.domains)) ?? [];
   const rulesText = (row: Organisation): string => t(`organisations.${row.ownRules ? 'own' : 'common'}`);
-  const button = (action: Step['action'], name: string) => {
-    const Button = action === 'remove' ? DangerButton : RowButton;
-    return (
-      can(`organisations.${action}`) && (
-        <Button onClick={() => setStep({ action, name })}>{t(`organisations.${action}.action`)}</Button>
-      )
-    );
-  };
+  const button = (action: Step['action'], name: string, applies: boolean): RowButtonSpec => ({
+    label: t(`organisations.${action}.action`),
+    shown: applies && can(`organisations.${action}`),
+    dangerous: action === 'remove',
+    onClick: () => setStep({ action, name }),
+  });
+  const names = query.data?.map(({ name }) => name) ?? [];
+  const rowButtons = ({ name, needsIsolation }: Organisation): RowButtonSpec[] => [
+    button('giveDomain', name, domainsOfOthers(name).length > 0),
+    {
+      label: t('organisations.assignList.action'),
+      shown: names.length > 1 && can('organisations.assignList'),
+      dialog: (close) => <AssignListDialog owner={name} organisations={names} onClose={close} />,
+    },
+    button('isolate', name, needsIsolation),
+    button('remove', name, name !== 'first'),
+  ];
   const add = (
     <AddButton onClick={() => setStep({ action: 'add', name: '' })}>
       {t('organisations.add.action')}
@@ -98,29 +107,11 @@ export function OrganisationsPage() {
                 },
               ]}
               rowKey={(row) => row.name}
-              rowActions={({ name, needsIsolation }) => (
-                <>
-                  {domainsOfOthers(name).length > 0 && button('giveDomain', name)}
-                  {rows.length > 1 && can('organisations.assignList') && (
-                    <RowButton onClick={() => setListOwner(name)}>
-                      {t('organisations.assignList.action')}
-                    </RowButton>
-                  )}
-                  {needsIsolation && button('isolate', name)}
-                  {name !== 'first' && button('remove', name)}
-                </>
-              )}
+              rowButtons={rowButtons}
             />
           </>
         )}
       </QueryResult>
-      {listOwner !== null && (
-        <AssignListDialog
-          owner={listOwner}
-          organisations={query.data?.map(({ name }) => name) ?? []}
-          onClose={() => setListOwner(null)}
-        />
-      )}
       {step && <StepDialog {...step} domains={domainsOfOthers(step.name)} onClose={() => setStep(null)} />}
     </>
   );

@@ -9,12 +9,13 @@ import { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { AddButton, DangerButton, RowButton } from '#ui/components/buttons.tsx';
+import { AddButton } from '#ui/components/buttons.tsx';
 import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { type AllRoles, type CustomRole, permissionText, ROLES } from './roles.ts';
 
@@ -25,10 +26,27 @@ export function RolesPage() {
   const canEdit = useCan()('roles.set');
   const query = useQuery(trpc.roles.list.queryOptions());
   const [editing, setEditing] = useState<CustomRole | null>(null);
-  const [removing, setRemoving] = useState<string | null>(null);
   const describePermissions = (role: CustomRole): string =>
     role.permissions.map((name) => permissionText(name, t)).join('; ');
   const add = <AddButton onClick={() => setEditing(EMPTY_ROLE)}>{t('roles.add')}</AddButton>;
+  const rowButtons = (role: CustomRole): RowButtonSpec[] => [
+    { label: t('roles.change'), shown: canEdit, onClick: () => setEditing(role) },
+    {
+      label: t('roles.remove'),
+      shown: canEdit,
+      dangerous: true,
+      dialog: (close) => (
+        <ReasonDialog
+          title={t('roles.remove')}
+          explanation={t('roles.removeText', { name: role.name })}
+          dangerous
+          onClose={close}
+          onConfirm={(reason) => api.roles.remove.mutate({ name: role.name, reason })}
+          onDone={() => void invalidate(trpc.roles.list)}
+        />
+      ),
+    },
+  ];
   return (
     <>
       <PageHeader title={t('operators.roles')} lead={t('roles.lead')} actions={canEdit && add} />
@@ -48,14 +66,7 @@ export function RolesPage() {
                 },
               ]}
               rowKey={(role) => role.name}
-              rowActions={(role) =>
-                canEdit && (
-                  <>
-                    <RowButton onClick={() => setEditing(role)}>{t('roles.change')}</RowButton>
-                    <DangerButton onClick={() => setRemoving(role.name)}>{t('roles.remove')}</DangerButton>
-                  </>
-                )
-              }
+              rowButtons={rowButtons}
               empty={<EmptyList icon={IconUserShield} topic="roles.none" />}
             />
             {editing && <RoleDialog role={editing} all={all} onClose={() => setEditing(null)} />}
@@ -63,15 +74,6 @@ export function RolesPage() {
         )}
       </QueryResult>
       <BuiltInRoles />
-      <ReasonDialog
-        opened={removing !== null}
-        title={t('roles.remove')}
-        explanation={t('roles.removeText', { name: removing })}
-        dangerous
-        onClose={() => setRemoving(null)}
-        onConfirm={(reason) => api.roles.remove.mutate({ name: removing ?? '', reason })}
-        onDone={() => void invalidate(trpc.roles.list)}
-      />
     </>
   );
 }

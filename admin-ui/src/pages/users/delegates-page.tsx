@@ -18,6 +18,7 @@ import { PageHeader, Surface } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { Hint, StatusBadge } from '#ui/components/text.tsx';
 import { fromWallTime } from '#ui/components/time-zone.ts';
 import { useForm } from '#ui/components/use-form.ts';
@@ -84,7 +85,6 @@ export function DelegatesTable({ address }: { address?: string }) {
   const { t } = useTranslation();
   const can = useCan();
   const [appointing, setAppointing] = useState(false);
-  const [ending, setEnding] = useState<string | null>(null);
   const isUser = (other: string): boolean =>
     address === undefined || other.toLowerCase() === address.toLowerCase();
   const query = useQuery(
@@ -95,6 +95,23 @@ export function DelegatesTable({ address }: { address?: string }) {
   const appoint = can('deputies.appoint') && (
     <RowButton onClick={() => setAppointing(true)}>{t('deputies.appoint')}</RowButton>
   );
+  const rowButtons = (row: DelegateRow): RowButtonSpec[] => [
+    {
+      label: t('deputies.end'),
+      ariaLabel: t('deputies.endOf', { address: row.address }),
+      shown: can('deputies.dismiss'),
+      dialog: (close) => (
+        <ReasonDialog
+          title={t('deputies.endTitle')}
+          explanation={t('deputies.endText', { address: row.address })}
+          action={t('deputies.end')}
+          onClose={close}
+          onConfirm={(reason) => api.deputies.dismiss.mutate({ address: row.address, reason })}
+          invalidates={[trpc.deputies, ...AUDIT_QUERIES]}
+        />
+      ),
+    },
+  ];
   return (
     <Surface title={address && t('deputies.title')} aside={appoint} flush>
       <QueryResult query={query}>
@@ -105,16 +122,7 @@ export function DelegatesTable({ address }: { address?: string }) {
             rows={rows}
             columns={columnsOf(t)}
             rowKey={(row) => row.address}
-            rowActions={(row) =>
-              can('deputies.dismiss') && (
-                <RowButton
-                  aria-label={t('deputies.endOf', { address: row.address })}
-                  onClick={() => setEnding(row.address)}
-                >
-                  {t('deputies.end')}
-                </RowButton>
-              )
-            }
+            rowButtons={rowButtons}
             empty={
               <Hint p="md" pt={address ? 0 : undefined}>
                 {t('deputies.none')}
@@ -124,15 +132,6 @@ export function DelegatesTable({ address }: { address?: string }) {
         )}
       </QueryResult>
       {appointing && <DelegateDialog absent={address ?? ''} onClose={() => setAppointing(false)} />}
-      <ReasonDialog
-        opened={ending !== null}
-        title={t('deputies.endTitle')}
-        explanation={t('deputies.endText', { address: ending ?? '' })}
-        action={t('deputies.end')}
-        onClose={() => setEnding(null)}
-        onConfirm={(reason) => api.deputies.dismiss.mutate({ address: ending ?? '', reason })}
-        invalidates={[trpc.deputies, ...AUDIT_QUERIES]}
-      />
     </Surface>
   );
 }

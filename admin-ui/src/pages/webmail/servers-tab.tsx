@@ -11,7 +11,7 @@ import { VIEWED_AT } from '#ui/api/past.ts';
 import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
 import type { WebmailServerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { AddButton, CopyTextButton, RowButton } from '#ui/components/buttons.tsx';
+import { AddButton, CopyTextButton } from '#ui/components/buttons.tsx';
 import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatBytes, Time } from '#ui/components/format.tsx';
 import { EmptyList } from '#ui/components/layout.tsx';
@@ -19,6 +19,7 @@ import type { Column } from '#ui/components/list-view.ts';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { BodyText, Caption, StatusBadge } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { BuiltInCard } from './built-in-card.tsx';
@@ -29,10 +30,30 @@ export function ServersTab() {
   const can = useCan();
   const query = useWebmailServers();
   const [adding, setAdding] = useState(false);
-  const [removing, setRemoving] = useState<WebmailServerRow | null>(null);
   const add = can('webmail.addServer') && (
     <AddButton onClick={() => setAdding(true)}>{t('webmail.server.add')}</AddButton>
   );
+  const isLast = query.data?.length === 1;
+  const rowButtons = ({ name, isBuiltIn, health }: WebmailServerRow): RowButtonSpec[] => [
+    {
+      label: t('webmail.server.remove'),
+      ariaLabel: t('webmail.server.removeNamed', { name }),
+      shown: can('webmail.removeServer') && !(isBuiltIn && !health?.problem),
+      dangerous: true,
+      dialog: (close) => (
+        <ReasonDialog
+          title={t('webmail.server.remove')}
+          explanation={t(isLast ? 'webmail.server.removeLast' : 'webmail.server.removeText', { name })}
+          dangerous
+          word={isLast ? name : undefined}
+          onClose={close}
+          onConfirm={(reason) => api.webmail.removeServer.mutate({ name, reason })}
+          success={t('webmail.server.removed', { name })}
+          invalidates={WEBMAIL_QUERIES}
+        />
+      ),
+    },
+  ];
   return (
     <QueryResult query={query}>
       {(servers) => (
@@ -54,34 +75,10 @@ export function ServersTab() {
               ...(VIEWED_AT === null ? [healthColumn(t, servers)] : []), // Health is not in the event log.
             ]}
             rowKey={(row) => row.name}
-            rowActions={(row) =>
-              can('webmail.removeServer') &&
-              !(row.isBuiltIn && !row.health?.problem) && (
-                <RowButton
-                  c="var(--sg-bad)"
-                  aria-label={t('webmail.server.removeNamed', { name: row.name })}
-                  onClick={() => setRemoving(row)}
-                >
-                  {t('webmail.server.remove')}
-                </RowButton>
-              )
-            }
+            rowButtons={rowButtons}
             empty={<EmptyList icon={IconServer2} topic="webmail.noServer" action={add} />}
           />
           {adding && <ServerDialog servers={servers} onClose={() => setAdding(false)} />}
-          <ReasonDialog
-            opened={removing !== null}
-            title={t('webmail.server.remove')}
-            explanation={t(servers.length === 1 ? 'webmail.server.removeLast' : 'webmail.server.removeText', {
-              name: removing?.name,
-            })}
-            dangerous
-            {...(servers.length === 1 && removing && { word: removing.name })}
-            onClose={() => setRemoving(null)}
-            onConfirm={(reason) => api.webmail.removeServer.mutate({ name: removing?.name ?? '', reason })}
-            success={t('webmail.server.removed', { name: removing?.name })}
-            invalidates={WEBMAIL_QUERIES}
-          />
         </>
       )}
     </QueryResult>

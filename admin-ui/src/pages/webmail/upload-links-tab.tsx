@@ -11,13 +11,14 @@ import { WEBMAIL_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { UploadLinkRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { AddButton, RowButton } from '#ui/components/buttons.tsx';
+import { AddButton } from '#ui/components/buttons.tsx';
 import { NumberField } from '#ui/components/fields.tsx';
 import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { EmptyState } from '#ui/components/layout.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { PagedTable } from '#ui/components/lists.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
+import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { BodyText, StatusBadge } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { useContactSettings } from './use-webmail.ts';
@@ -27,7 +28,26 @@ export function UploadLinksTab() {
   const can = useCan();
   const settings = useContactSettings().data?.settings;
   const [creating, setCreating] = useState(false);
-  const [revoking, setRevoking] = useState<UploadLinkRow | null>(null);
+  const rowButtons = (row: UploadLinkRow): RowButtonSpec[] => [
+    {
+      label: t('contact.revoke'),
+      ariaLabel: t('contact.revokeFor', { address: row.issuedTo }),
+      shown: row.state === 'active' && can('contact.revokeLink'),
+      dangerous: true,
+      dialog: (close) => (
+        <ReasonDialog
+          title={t('contact.revoke')}
+          explanation={t('contact.revokeText', { address: row.issuedTo })}
+          needsReason={false}
+          dangerous
+          onClose={close}
+          onConfirm={(reason) => api.contact.revokeLink.mutate({ id: row.id, reason })}
+          success={t('contact.revoked')}
+          invalidates={WEBMAIL_QUERIES}
+        />
+      ),
+    },
+  ];
   return (
     <>
       {settings?.uploadLinks && can('contact.createLink') && (
@@ -41,18 +61,7 @@ export function UploadLinksTab() {
         pageQuery={(request) => trpc.contact.links.queryOptions(request)}
         columns={columnsOf(t)}
         rowKey={(row) => row.id}
-        rowActions={(row) =>
-          row.state === 'active' &&
-          can('contact.revokeLink') && (
-            <RowButton
-              c="var(--sg-bad)"
-              aria-label={t('contact.revokeFor', { address: row.issuedTo })}
-              onClick={() => setRevoking(row)}
-            >
-              {t('contact.revoke')}
-            </RowButton>
-          )
-        }
+        rowButtons={rowButtons}
         empty={
           <EmptyState icon={<IconUpload />} title={t('contact.none.title')}>
             {settings?.uploadLinks
@@ -62,17 +71,6 @@ export function UploadLinksTab() {
         }
       />
       {creating && settings && <CreateDialog days={settings.uploadDays} onClose={() => setCreating(false)} />}
-      <ReasonDialog
-        opened={revoking !== null}
-        title={t('contact.revoke')}
-        explanation={t('contact.revokeText', { address: revoking?.issuedTo })}
-        needsReason={false}
-        dangerous
-        onClose={() => setRevoking(null)}
-        onConfirm={(reason) => api.contact.revokeLink.mutate({ id: revoking?.id ?? '', reason })}
-        success={t('contact.revoked')}
-        invalidates={WEBMAIL_QUERIES}
-      />
     </>
   );
 }

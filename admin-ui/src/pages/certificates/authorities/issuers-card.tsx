@@ -8,7 +8,7 @@ import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { IssuerOutcome, IssuerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { DangerButton, RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { TextField } from '#ui/components/fields.tsx';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate, formatDateTime, formatNumber } from '#ui/components/format.tsx';
@@ -16,6 +16,7 @@ import { Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
 import { BodyText, LongText, StatusBadge } from '#ui/components/text.tsx';
 import { SigningRequest } from '../signing-request.tsx';
@@ -25,7 +26,6 @@ export function IssuersCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [edited, setEdited] = useState<IssuerRow | 'new' | null>(null);
-  const [removed, setRemoved] = useState<IssuerRow | null>(null);
   const [testAddress, setTestAddress] = useState<string | null>(null);
   const [outcome, setOutcome] = useState<IssuerOutcome | null>(null);
   const query = useQuery(trpc.issuers.list.queryOptions());
@@ -35,6 +35,23 @@ export function IssuersCard() {
   const nameOf = ({ domain, group }: IssuerRow): string =>
     [domain === '*' ? t('profiles.all') : domain, group].filter(Boolean).join(' · ');
   const failures = (row: IssuerRow): number => row.problems.length + (row.moreProblems ?? 0);
+  const rowButtons = (row: IssuerRow): RowButtonSpec[] => [
+    { label: t('issuers.change'), shown: canEdit, onClick: () => setEdited(row) },
+    {
+      label: t('issuers.remove.action'),
+      shown: canEdit,
+      dangerous: true,
+      dialog: (close) => (
+        <ReasonDialog
+          {...dialogTexts(t, 'issuers.remove')}
+          dangerous
+          onClose={close}
+          onConfirm={(reason) => api.issuers.remove.mutate({ domain: row.domain, group: row.group, reason })}
+          invalidates={[trpc.issuers]}
+        />
+      ),
+    },
+  ];
   return (
     <Surface title={t('issuers.title')} flush>
       <BodyText px="md" pb="sm">
@@ -62,14 +79,7 @@ export function IssuersCard() {
             rowKey={keyOf}
             onOpen={(row) => setOpenKey(keyOf(row))}
             openKey={openKey}
-            rowActions={(row) =>
-              canEdit && (
-                <>
-                  <RowButton onClick={() => setEdited(row)}>{t('issuers.change')}</RowButton>
-                  <DangerButton onClick={() => setRemoved(row)}>{t('issuers.remove.action')}</DangerButton>
-                </>
-              )
-            }
+            rowButtons={rowButtons}
           />
         )}
       </QueryResult>
@@ -110,16 +120,6 @@ export function IssuersCard() {
           required
         />
       </ReasonDialog>
-      <ReasonDialog
-        opened={removed !== null}
-        {...dialogTexts(t, 'issuers.remove')}
-        dangerous
-        onClose={() => setRemoved(null)}
-        onConfirm={(reason) =>
-          api.issuers.remove.mutate({ domain: removed?.domain ?? '', group: removed?.group, reason })
-        }
-        invalidates={[trpc.issuers]}
-      />
     </Surface>
   );
 }

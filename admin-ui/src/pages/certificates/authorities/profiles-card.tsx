@@ -9,12 +9,13 @@ import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { ProfileRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
+import { RowButton } from '#ui/components/buttons.tsx';
 import { NumberField, SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { BodyText } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { DomainSelect } from './domain-select.tsx';
@@ -32,10 +33,30 @@ export function ProfilesCard() {
   const { t } = useTranslation();
   const can = useCan();
   const [edited, setEdited] = useState<ProfileRow | null>(null);
-  const [removed, setRemoved] = useState<string | null>(null);
   const query = useQuery(trpc.issuance.profiles.queryOptions());
   const nameOf = (domain: string): string => (domain === '*' ? t('profiles.all') : domain);
   const canEdit = can('issuance.setProfile');
+  const rowButtons = (row: ProfileRow): RowButtonSpec[] => [
+    { label: t('profiles.change'), shown: canEdit, onClick: () => setEdited(row) },
+    {
+      label: t('profiles.removeAction'),
+      ariaLabel: t('profiles.remove', { name: nameOf(row.domain) }),
+      shown: canEdit,
+      dangerous: true,
+      dialog: (close) => (
+        <ReasonDialog
+          needsReason={false}
+          title={t('profiles.removeTitle')}
+          explanation={t('profiles.removeText')}
+          action={t('profiles.removeAction')}
+          dangerous
+          onClose={close}
+          onConfirm={(reason) => api.issuance.removeProfile.mutate({ domain: row.domain, reason })}
+          invalidates={[trpc.issuance.profiles]}
+        />
+      ),
+    },
+  ];
   return (
     <Surface
       title={t('profiles.title')}
@@ -72,34 +93,11 @@ export function ProfilesCard() {
               },
             ]}
             rowKey={(row) => row.domain}
-            rowActions={(row) =>
-              canEdit && (
-                <>
-                  <RowButton onClick={() => setEdited(row)}>{t('profiles.change')}</RowButton>
-                  <DangerButton
-                    aria-label={t('profiles.remove', { name: nameOf(row.domain) })}
-                    onClick={() => setRemoved(row.domain)}
-                  >
-                    {t('profiles.removeAction')}
-                  </DangerButton>
-                </>
-              )
-            }
+            rowButtons={rowButtons}
           />
         )}
       </QueryResult>
       {edited && <ProfileDialog row={edited} onClose={() => setEdited(null)} />}
-      <ReasonDialog
-        needsReason={false}
-        opened={removed !== null}
-        title={t('profiles.removeTitle')}
-        explanation={t('profiles.removeText')}
-        action={t('profiles.removeAction')}
-        dangerous
-        onClose={() => setRemoved(null)}
-        onConfirm={(reason) => api.issuance.removeProfile.mutate({ domain: removed ?? '', reason })}
-        invalidates={[trpc.issuance.profiles]}
-      />
     </Surface>
   );
 }

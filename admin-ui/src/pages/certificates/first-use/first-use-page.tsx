@@ -11,7 +11,7 @@ import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink, DomainLink } from '#ui/components/address-link.tsx';
-import { AddButton, RowButton } from '#ui/components/buttons.tsx';
+import { AddButton } from '#ui/components/buttons.tsx';
 import { badgeColumn } from '#ui/components/columns.tsx';
 import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -67,9 +67,9 @@ export function FirstUsePage() {
                 badgeColumn(t('list.state'), stateOf, ({ enabled }) => (enabled ? 'calm' : 'none')),
               ]}
               rowKey={(row) => row.domain}
-              rowActions={(row) =>
-                canChoose && <RowButton onClick={() => setEditing(row)}>{t('firstUse.change')}</RowButton>
-              }
+              rowButtons={(row) => [
+                { label: t('firstUse.change'), shown: canChoose, onClick: () => setEditing(row) },
+              ]}
             />
           )}
         </QueryResult>

@@ -9,7 +9,7 @@ import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { TimeStampServerRow } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { AddButton, DangerButton, RowButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { AddButton, SecondaryButton } from '#ui/components/buttons.tsx';
 import { SelectField } from '#ui/components/fields.tsx';
 import { fileAsBase64 } from '#ui/components/files.ts';
 import { dialogTexts, ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -18,6 +18,7 @@ import { EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { Hint, LongText, RowTitle } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
@@ -27,10 +28,32 @@ export function TimeStampsPage() {
   const { t } = useTranslation();
   const can = useCan();
   const [editing, setEditing] = useState<TimeStampServerRow | 'new' | null>(null);
-  const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery(trpc.timeStamps.servers.queryOptions());
   const test = useAction((url: string) => api.timeStamps.try.mutate({ url }));
   const add = <AddButton onClick={() => setEditing('new')}>{t('timeStamps.add')}</AddButton>;
+  const rowButtons = (row: TimeStampServerRow): RowButtonSpec[] => [
+    {
+      label: t('timeStamps.try'),
+      shown: can('timeStamps.try'),
+      loading: test.isPending && test.variables === row.url,
+      onClick: () => test.mutate(row.url),
+    },
+    { label: t('timeStamps.edit'), shown: can('timeStamps.set'), onClick: () => setEditing(row) },
+    {
+      label: t('timeStamps.remove.action'),
+      shown: can('timeStamps.set'),
+      dangerous: true,
+      dialog: (close) => (
+        <ReasonDialog
+          {...dialogTexts(t, 'timeStamps.remove', { server: row.url })}
+          dangerous
+          onClose={close}
+          onConfirm={(reason) => api.timeStamps.remove.mutate({ url: row.url, reason })}
+          invalidates={[trpc.timeStamps]}
+        />
+      ),
+    },
+  ];
   return (
     <>
       <PageHeader
@@ -61,26 +84,7 @@ export function TimeStampsPage() {
                 },
               ]}
               rowKey={(row) => row.url}
-              rowActions={(row) => (
-                <>
-                  {can('timeStamps.try') && (
-                    <RowButton
-                      loading={test.isPending && test.variables === row.url}
-                      onClick={() => test.mutate(row.url)}
-                    >
-                      {t('timeStamps.try')}
-                    </RowButton>
-                  )}
-                  {can('timeStamps.set') && (
-                    <>
-                      <RowButton onClick={() => setEditing(row)}>{t('timeStamps.edit')}</RowButton>
-                      <DangerButton onClick={() => setRemoving(row.url)}>
-                        {t('timeStamps.remove.action')}
-                      </DangerButton>
-                    </>
-                  )}
-                </>
-              )}
+              rowButtons={rowButtons}
               empty={
                 <EmptyList
                   icon={IconClockCheck}
@@ -108,14 +112,6 @@ export function TimeStampsPage() {
       {editing !== null && (
         <TimeStampServerDialog server={editing === 'new' ? null : editing} onClose={() => setEditing(null)} />
       )}
-      <ReasonDialog
-        opened={removing !== null}
-        {...dialogTexts(t, 'timeStamps.remove', { server: removing ?? '' })}
-        dangerous
-        onClose={() => setRemoving(null)}
-        onConfirm={(reason) => api.timeStamps.remove.mutate({ url: removing ?? '', reason })}
-        invalidates={[trpc.timeStamps]}
-      />
     </>
   );
 }

@@ -7,7 +7,6 @@ import { api } from '#ui/api/client.ts';
 import { ALL_QUERIES } from '#ui/api/query-client.ts';
 import type { SignInState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
 import { badgeColumn } from '#ui/components/columns.tsx';
 import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -40,19 +39,13 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
     ]
       .flat()
       .join(' · ');
-  const button = (action: ActionName, account: Account) => {
-    const Button = action === 'removeFactor' ? DangerButton : RowButton;
-    return (
-      can(`signIn.${action}`) && (
-        <Button
-          aria-label={`${account.id}: ${t(`accounts.${action}`)}`}
-          onClick={() => setOpen({ action, account })}
-        >
-          {t(`accounts.${action}`)}
-        </Button>
-      )
-    );
-  };
+  const button = (action: ActionName, account: Account, applies: boolean) => ({
+    label: t(`accounts.${action}`),
+    ariaLabel: `${account.id}: ${t(`accounts.${action}`)}`,
+    shown: applies && can(`signIn.${action}`),
+    dangerous: action === 'removeFactor',
+    onClick: () => setOpen({ action, account }),
+  });
   return (
     <Surface title={t('accounts.title')} flush>
       <DataTable<Account>
@@ -69,12 +62,10 @@ export function AccountList({ state: { accounts, provider } }: { state: SignInSt
           { label: t('list.details'), value: detailsOf },
         ]}
         rowKey={(row) => row.id}
-        rowActions={(row) => (
-          <>
-            {hasFactor(row) && button('removeFactor', row)}
-            {provider && button('bind', row)}
-          </>
-        )}
+        rowButtons={(row) => [
+          button('removeFactor', row, hasFactor(row)),
+          button('bind', row, provider !== null),
+        ]}
       />
       {open && <AccountDialog {...open} onClose={() => setOpen(null)} />}
     </Surface>

@@ -74,17 +74,15 @@ export function TokensPage() {
             name={t('tokens.title')}
             {...{ rows, columns, empty }}
             rowKey={(row) => row.id}
-            rowActions={(row) =>
-              canRevoke &&
-              isRevocable(row) && (
-                <DangerButton
-                  aria-label={`${t('tokens.revoke')}: ${row.id}`}
-                  onClick={() => setRevoking([row])}
-                >
-                  {t('tokens.revoke')}
-                </DangerButton>
-              )
-            }
+            rowButtons={(row) => [
+              {
+                label: t('tokens.revoke'),
+                ariaLabel: `${t('tokens.revoke')}: ${row.id}`,
+                shown: canRevoke && isRevocable(row),
+                dangerous: true,
+                onClick: () => setRevoking([row]),
+              },
+            ]}
             isSelectable={isRevocable}
             bulkActions={
               canRevoke &&

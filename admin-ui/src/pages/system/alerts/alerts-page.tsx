@@ -4,12 +4,11 @@ import { Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import { api } from '#ui/api/client.ts';
+import type { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddButton } from '#ui/components/buttons.tsx';
 import { badgeColumn } from '#ui/components/columns.tsx';
-import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { PageHeader, Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
@@ -25,7 +24,6 @@ export function AlertsPage() {
   const { t } = useTranslation();
   const can = useCan();
   const [editing, setEditing] = useState<Channel | 'new' | null>(null);
-  const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery(trpc.alarms.channels.queryOptions(undefined, { refetchInterval: REFRESH_MS }));
   const add = can('alarms.setChannel') ? (
     <AddButton onClick={() => setEditing('new')}>{t('alarms.add')}</AddButton>
@@ -37,7 +35,7 @@ export function AlertsPage() {
         {can('status.overview') && <ActiveAlerts />}
         <Surface title={t('alarms.channels')} flush>
           <QueryResult query={query}>
-            {(rows) => <ChannelTable channels={rows} onEdit={setEditing} onRemove={setRemoving} />}
+            {(rows) => <ChannelTable channels={rows} onEdit={setEditing} />}
           </QueryResult>
         </Surface>
         {can('alarms.pageUrl') && <LinkAddress />}
@@ -50,17 +48,6 @@ export function AlertsPage() {
           onClose={() => setEditing(null)}
         />
       )}
-      <ReasonDialog
-        needsReason={false}
-        opened={removing !== null}
-        title={t('alarms.removeTitle')}
-        explanation={t('alarms.removeText', { name: removing ?? '' })}
-        action={t('alarms.remove')}
-        dangerous
-        onClose={() => setRemoving(null)}
-        onConfirm={(reason) => api.alarms.removeChannel.mutate({ name: removing ?? '', reason })}
-        invalidates={[trpc.alarms.channels]}
-      />
     </>
   );
 }

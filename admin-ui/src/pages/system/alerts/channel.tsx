@@ -7,7 +7,6 @@ import { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { DangerButton, RowButton } from '#ui/components/buttons.tsx';
 import { RadioGroupField } from '#ui/components/fields.tsx';
 import { fileAsBase64 } from '#ui/components/files.ts';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
@@ -15,6 +14,7 @@ import { formatDateTime } from '#ui/components/format.tsx';
 import { EmptyList } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { StatusBadge } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
@@ -24,21 +24,46 @@ export type Channel = Awaited<ReturnType<typeof api.alarms.channels.query>>[numb
 interface ChannelTableProps {
   readonly channels: readonly Channel[];
   onEdit(channel: Channel): void;
-  onRemove(name: string): void;
 }
 
-export function ChannelTable({ channels, onEdit, onRemove }: ChannelTableProps) {
+export function ChannelTable({ channels, onEdit }: ChannelTableProps) {
   const { t } = useTranslation();
   const can = useCan();
   const test = useAction((name: string) => api.alarms.test.mutate({ name }), {
     invalidates: [trpc.alarms.channels],
   });
-  const texts = (text: string, name: string) => ({ children: t(text), 'aria-label': `${t(text)}: ${name}` });
+  const texts = (text: string, name: string) => ({ label: t(text), ariaLabel: `${t(text)}: ${name}` });
   const deliveryOf = ({ failure, sentAtMs }: Channel): string => {
     if (failure)
       return t('alarms.fails', { time: formatDateTime(failure.sinceMs), problem: failure.problem });
     return sentAtMs === null ? '' : t('alarms.lastSent', { time: formatDateTime(sentAtMs) });
   };
+  const rowButtons = (row: Channel): RowButtonSpec[] => [
+    {
+      ...texts('alarms.test', row.name),
+      shown: can('alarms.test'),
+      loading: test.isPending && test.variables === row.name,
+      onClick: () => test.mutate(row.name),
+    },
+    { ...texts('alarms.edit', row.name), shown: can('alarms.setChannel'), onClick: () => onEdit(row) },
+    {
+      ...texts('alarms.remove', row.name),
+      shown: can('alarms.removeChannel'),
+      dangerous: true,
+      dialog: (close) => (
+        <ReasonDialog
+          needsReason={false}
+          title={t('alarms.removeTitle')}
+          explanation={t('alarms.removeText', { name: row.name })}
+          action={t('alarms.remove')}
+          dangerous
+          onClose={close}
+          onConfirm={(reason) => api.alarms.removeChannel.mutate({ name: row.name, reason })}
+          invalidates={[trpc.alarms.channels]}
+        />
+      ),
+    },
+  ];
   return (
     <>
       <DataTable
@@ -62,23 +87,7 @@ export function ChannelTable({ channels, onEdit, onRemove }: ChannelTableProps) 
           },
         ]}
         rowKey={(row) => row.name}
-        rowActions={(row) => (
-          <>
-            {can('alarms.test') && (
-              <RowButton
-                {...texts('alarms.test', row.name)}
-                loading={test.isPending && test.variables === row.name}
-                onClick={() => test.mutate(row.name)}
-              />
-            )}
-            {can('alarms.setChannel') && (
-              <RowButton {...texts('alarms.edit', row.name)} onClick={() => onEdit(row)} />
-            )}
-            {can('alarms.removeChannel') && (
-              <DangerButton {...texts('alarms.remove', row.name)} onClick={() => onRemove(row.name)} />
-            )}
-          </>
-        )}
+        rowButtons={rowButtons}
         empty={<EmptyList icon={IconBell} topic="alarms.none" />}
       />
       {(test.isSuccess || test.isError) && (

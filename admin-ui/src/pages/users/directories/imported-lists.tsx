@@ -8,20 +8,22 @@ import { api } from '#ui/api/client.ts';
 import { USER_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { SecondaryButton, SubtleButton } from '#ui/components/buttons.tsx';
+import { SecondaryButton } from '#ui/components/buttons.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { ImportDialog } from './import-dialog.tsx';
 import { GroupCycles } from './import-preview.tsx';
+
+type ImportedList = Awaited<ReturnType<typeof api.directory.lists.query>>['lists'][number];
 
 export function ImportedLists() {
   const { t } = useTranslation();
   const can = useCan();
   const [importing, setImporting] = useState(false);
-  const [removing, setRemoving] = useState<string | null>(null);
   const query = useQuery(trpc.directory.lists.queryOptions());
   const importButton = can('directory.import') && (
     <SecondaryButton
@@ -32,6 +34,25 @@ export function ImportedLists() {
       {t('people.fromList')}
     </SecondaryButton>
   );
+  const rowButtons = ({ name }: ImportedList): RowButtonSpec[] => [
+    {
+      label: t('directory.remove'),
+      ariaLabel: t('directory.removeOf', { list: name }),
+      shown: can('directory.remove'),
+      dangerous: true,
+      dialog: (close) => (
+        <ReasonDialog
+          title={t('directory.removeTitle')}
+          explanation={t('directory.removeText', { list: name })}
+          action={t('directory.remove')}
+          dangerous
+          onClose={close}
+          onConfirm={(reason) => api.directory.remove.mutate({ list: name, reason })}
+          invalidates={[trpc.directory, ...USER_QUERIES]}
+        />
+      ),
+    },
+  ];
   return (
     <Surface title={t('directory.title')} aside={importButton} flush>
       <Hint px="md" pb="md">
@@ -54,17 +75,7 @@ export function ImportedLists() {
                 { label: t('directory.changedAt'), value: (row) => row.atMs, isTime: true },
               ]}
               rowKey={(row) => row.name}
-              rowActions={({ name }) =>
-                can('directory.remove') && (
-                  <SubtleButton
-                    c="var(--sg-bad)"
-                    aria-label={t('directory.removeOf', { list: name })}
-                    onClick={() => setRemoving(name)}
-                  >
-                    {t('directory.remove')}
-                  </SubtleButton>
-                )
-              }
+              rowButtons={rowButtons}
             />
             {cycles.length > 0 && (
               <div className="sg-table-bar">
@@ -75,16 +86,6 @@ export function ImportedLists() {
         )}
       </QueryResult>
       {importing && <ImportDialog onClose={() => setImporting(false)} />}
-      <ReasonDialog
-        opened={removing !== null}
-        title={t('directory.removeTitle')}
-        explanation={t('directory.removeText', { list: removing ?? '' })}
-        action={t('directory.remove')}
-        dangerous
-        onClose={() => setRemoving(null)}
-        onConfirm={(reason) => api.directory.remove.mutate({ list: removing ?? '', reason })}
-        invalidates={[trpc.directory, ...USER_QUERIES]}
-      />
     </Surface>
   );
 }
