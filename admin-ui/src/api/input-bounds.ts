@@ -104,6 +104,9 @@ export const INPUTS = {
       list: {maxLength: 60},
       reason: {maxLength: 500},
     },
+    limitSeats: {
+      limit: {min: 1},
+    },
   },
   domainKeys: {
     renew: {

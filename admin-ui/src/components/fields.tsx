@@ -1,8 +1,6 @@
 /** Input fields that several forms share. */
 import {
   Checkbox,
-  NativeSelect,
-  type NativeSelectProps,
   NumberInput,
   type NumberInputProps,
   Radio,
@@ -25,13 +23,6 @@ type TextFieldProps = FieldProps<string> & Omit<TextInputProps, 'value' | 'onCha
 
 export function TextField({ onChange, ...props }: TextFieldProps) {
   return <TextInput {...props} onChange={({ currentTarget }) => onChange(currentTarget.value)} />;
-}
-
-type SelectFieldProps<Value> = FieldProps<Value> & Omit<NativeSelectProps, 'value' | 'onChange'>;
-
-/** The only select. It is the browser's own, which suits phones and screen readers. */
-export function SelectField<Value extends string>({ onChange, ...props }: SelectFieldProps<Value>) {
-  return <NativeSelect {...props} onChange={({ currentTarget }) => onChange(currentTarget.value as Value)} />;
 }
 
 type NumberFieldProps = FieldProps<number> & Omit<NumberInputProps, 'value' | 'onChange' | 'onBlur'>;

@@ -4,7 +4,8 @@ import { useQuery } from '@tanstack/react-query';
 import type { TFunction } from 'i18next';
 import { useTranslation } from 'react-i18next';
 import { trpc } from '#ui/api/query-client.ts';
-import { type FieldProps, SelectField } from './fields.tsx';
+import type { FieldProps } from './fields.tsx';
+import { SelectField } from './select-field.tsx';
 
 /** The value is empty if no organisation is selected. */
 interface OrganisationSelectProps extends FieldProps<string> {

@@ -1,6 +1,6 @@
 /** Selects the period that the charts cover. */
 import { useTranslation } from 'react-i18next';
-import { SelectField } from './fields.tsx';
+import { SelectField } from './select-field.tsx';
 
 const PERIODS = ['24h', '7d', '30d'] as const;
 export type Period = (typeof PERIODS)[number];

@@ -4,7 +4,7 @@ import { SegmentedControl, useMantineColorScheme, VisuallyHidden } from '@mantin
 import { IconDeviceDesktop, IconMoon, IconSun } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import { LANGUAGES, type Language, setLanguage } from '#ui/locale/languages.ts';
-import { SelectField } from './fields.tsx';
+import { SelectField } from './select-field.tsx';
 import { toastError } from './toast.tsx';
 
 export function ColourSchemeSwitch() {

@@ -3,7 +3,6 @@ import { Checkbox, NumberInput, SimpleGrid, Textarea, TextInput } from '@mantine
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { TextError } from '#ui/api/error-text.ts';
-import { SelectField } from './fields.tsx';
 import { ReasonDialog } from './form-dialog.tsx';
 import {
   type ConfigRecord,
@@ -15,6 +14,7 @@ import {
   textsOf,
   withTexts,
 } from './record.ts';
+import { SelectField } from './select-field.tsx';
 import { type Form, useForm } from './use-form.ts';
 
 export interface RecordDialogProps {

@@ -4,12 +4,12 @@ import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { TextError } from '#ui/api/error-text.ts';
 import { AddButton, RowButton } from './buttons.tsx';
-import { SelectField } from './fields.tsx';
 import { ReasonDialog } from './form-dialog.tsx';
 import type { Column } from './list-view.ts';
 import { DataTable } from './lists.tsx';
 import type { ConfigRecord, Field, FieldTexts } from './record.ts';
 import { RecordDialog } from './record-dialog.tsx';
+import { SelectField } from './select-field.tsx';
 import { BodyText } from './text.tsx';
 
 export interface RowChange<Row> {

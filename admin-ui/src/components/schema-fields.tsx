@@ -1,7 +1,8 @@
 /** Fields that follow from a procedure's input schema: a switch, a select of its choices, or a number within its bounds. */
 import { Switch } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { NumberField, SelectField } from './fields.tsx';
+import { NumberField } from './fields.tsx';
+import { SelectField } from './select-field.tsx';
 import type { Form } from './use-form.ts';
 
 type Choices = readonly string[];

@@ -7,9 +7,10 @@ import { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import type { QueryScope } from '#ui/api/query-client.ts';
 import type { MailLanguage } from '#ui/api/types.ts';
-import { type FieldProps, SelectField } from './fields.tsx';
+import type { FieldProps } from './fields.tsx';
 import { Surface } from './layout.tsx';
 import { QueryResult } from './query-result.tsx';
+import { SelectField } from './select-field.tsx';
 
 const ALL_DOMAINS = '*';
 

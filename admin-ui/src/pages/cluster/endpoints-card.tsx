@@ -6,10 +6,10 @@ import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { CopyTextButton } from '#ui/components/buttons.tsx';
-import { SelectField } from '#ui/components/fields.tsx';
 import { Card } from '#ui/components/layout.tsx';
 import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { BodyText, Hint } from '#ui/components/text.tsx';
 
 const PRODUCTS = ['postfix', 'exchange', 'exchange-online', 'google', 'dns', 'other', 'haproxy'] as const;

@@ -5,9 +5,9 @@ import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
-import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { organisationName } from '#ui/components/organisation-select.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 
 interface AssignListProps {

@@ -10,7 +10,6 @@ import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { DomainLink } from '#ui/components/address-link.tsx';
 import { AddButton } from '#ui/components/buttons.tsx';
-import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { PageHeader } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
@@ -18,6 +17,7 @@ import { Notice } from '#ui/components/notice.tsx';
 import { organisationName } from '#ui/components/organisation-select.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import type { RowButtonSpec } from '#ui/components/row-buttons.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 import { AssignListDialog } from './assign-list-dialog.tsx';
 

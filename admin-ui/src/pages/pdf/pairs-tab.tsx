@@ -13,7 +13,6 @@ import type { PdfPairRow, PdfStatistics } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { AddressLink } from '#ui/components/address-link.tsx';
 import { Dialog } from '#ui/components/dialog.tsx';
-import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDate, formatDateTime } from '#ui/components/format.tsx';
 import { EmptyList, Figure } from '#ui/components/layout.tsx';
@@ -23,6 +22,7 @@ import { Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { RevealedSecret } from '#ui/components/revealed-secret.tsx';
 import { RowMenu } from '#ui/components/row-menu.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { Caption, Hint, StatusBadge, type Tone } from '#ui/components/text.tsx';
 
 export function PairsTab() {

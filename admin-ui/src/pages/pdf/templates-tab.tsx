@@ -18,9 +18,9 @@ import {
   type TextName,
 } from '#ui/components/branding-fields.tsx';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
-import { SelectField } from '#ui/components/fields.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { TemplateEditor, TemplateLanguageSelect } from '#ui/components/template-editor.tsx';
 import { Hint, ItemTitle, LongText } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';

@@ -17,9 +17,10 @@ import type {
 import { useCan } from '#ui/auth/use-session.ts';
 import { BrandingFields, ContactFields, EMPTY_TEMPLATE, UrlFields } from '#ui/components/branding-fields.tsx';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
-import { SelectField, TextField } from '#ui/components/fields.tsx';
+import { TextField } from '#ui/components/fields.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { MAIL_LANGUAGES, TemplateEditor, TemplateLanguageSelect } from '#ui/components/template-editor.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';

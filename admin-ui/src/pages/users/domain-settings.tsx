@@ -7,10 +7,10 @@ import { INPUTS } from '#ui/api/input-bounds.ts';
 import { AUDIT_QUERIES, USER_QUERIES } from '#ui/api/queries.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
 import type { MailDomainRow } from '#ui/api/types.ts';
-import { SelectField } from '#ui/components/fields.tsx';
 import { FormDialog, ReasonDialog } from '#ui/components/form-dialog.tsx';
 import type { Column } from '#ui/components/list-view.ts';
 import { organisationName } from '#ui/components/organisation-select.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { MAIL_LANGUAGES } from '#ui/components/template-editor.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 

@@ -5,6 +5,7 @@ import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SubtleButton } from '#ui/components/buttons.tsx';
@@ -54,7 +55,7 @@ export function SeatsSummary() {
           label={t('seats.limit')}
           description={t('seats.limitHelp')}
           {...form.field('limit')}
-          min={1}
+          {...INPUTS.directory.limitSeats.limit}
         />
       </ReasonDialog>
     </Group>

@@ -2,7 +2,8 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { trpc } from '#ui/api/query-client.ts';
-import { type FieldProps, SelectField } from '#ui/components/fields.tsx';
+import type { FieldProps } from '#ui/components/fields.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 
 export function DomainSelect(props: FieldProps<string> & { readonly disabled?: boolean }) {
   const { t } = useTranslation();

@@ -6,10 +6,10 @@ import { CERTIFICATE_QUERIES } from '#ui/api/queries.ts';
 import type { CertificateDetail } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
-import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonButton } from '#ui/components/form-dialog.tsx';
 import { formatDateTime } from '#ui/components/format.tsx';
 import { Card } from '#ui/components/layout.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { Fact } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 

@@ -8,10 +8,10 @@ import { ALL_QUERIES } from '#ui/api/query-client.ts';
 import type { SignInState } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { badgeColumn } from '#ui/components/columns.tsx';
-import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 
 type Account = SignInState['accounts'][number];

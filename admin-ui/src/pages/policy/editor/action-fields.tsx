@@ -2,8 +2,9 @@
 
 import { Group } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { SelectField, TextField } from '#ui/components/fields.tsx';
+import { TextField } from '#ui/components/fields.tsx';
 import { Notice } from '#ui/components/notice.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { RouteField } from './route-field.tsx';
 import {

@@ -5,7 +5,7 @@ import { IconPlus, IconX } from '@tabler/icons-react';
 import { useTranslation } from 'react-i18next';
 import type { Condition } from '#ui/api/types.ts';
 import { IconButton, SubtleButton } from '#ui/components/buttons.tsx';
-import { SelectField } from '#ui/components/fields.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { timeZone } from '#ui/components/time-zone.ts';
 import {
   type Group as ConditionGroup,

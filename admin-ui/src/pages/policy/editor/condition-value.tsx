@@ -1,7 +1,8 @@
 /** The operand field for each kind of condition. */
 import { Group, TagsInput } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { type FieldProps, NumberField, SelectField, TextField } from '#ui/components/fields.tsx';
+import { type FieldProps, NumberField, TextField } from '#ui/components/fields.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { splitList } from '#ui/components/use-form.ts';
 import { type ConditionField, conditionText, type SingleKind } from './condition-kinds.ts';
 import type { Content } from './content-condition.ts';

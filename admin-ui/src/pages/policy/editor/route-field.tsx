@@ -2,8 +2,9 @@
 import { useQuery } from '@tanstack/react-query';
 import { useTranslation } from 'react-i18next';
 import { trpc } from '#ui/api/query-client.ts';
-import { type FieldProps, SelectField } from '#ui/components/fields.tsx';
+import type { FieldProps } from '#ui/components/fields.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { Hint } from '#ui/components/text.tsx';
 import { usePolicyScope } from './policy-context.ts';
 

@@ -3,8 +3,9 @@
 import { Checkbox, Group, Radio, Stack, Switch } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
 import type { RuleSet } from '#ui/api/types.ts';
-import { type FieldProps, SelectField } from '#ui/components/fields.tsx';
+import type { FieldProps } from '#ui/components/fields.tsx';
 import { Card, Surface } from '#ui/components/layout.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { Hint } from '#ui/components/text.tsx';
 
 type SwitchName =

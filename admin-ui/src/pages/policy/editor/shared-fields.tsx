@@ -4,7 +4,8 @@ import { Group } from '@mantine/core';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import type { Action } from '#ui/api/types.ts';
-import { type FieldProps, NumberField, SelectField, TextField } from '#ui/components/fields.tsx';
+import { type FieldProps, NumberField, TextField } from '#ui/components/fields.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { splitList } from '#ui/components/use-form.ts';
 import { SignInField } from './sign-in-field.tsx';
 

@@ -2,7 +2,8 @@
 
 import { Autocomplete, Checkbox, Group, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { type FieldProps, SelectField, TextField } from '#ui/components/fields.tsx';
+import { type FieldProps, TextField } from '#ui/components/fields.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { useDayNames } from './policy-context.ts';
 
 export interface Time {

@@ -11,12 +11,12 @@ import { api, isApiError } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { actionProps, SecondaryButton } from '#ui/components/buttons.tsx';
-import { SelectField } from '#ui/components/fields.tsx';
 import { ReasonDialog } from '#ui/components/form-dialog.tsx';
 import { formatDateTime, formatDuration, formatTime } from '#ui/components/format.tsx';
 import { Card, PageHeader } from '#ui/components/layout.tsx';
 import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { BodyText, LongText, StatusBadge } from '#ui/components/text.tsx';
 import { useForm } from '#ui/components/use-form.ts';
 

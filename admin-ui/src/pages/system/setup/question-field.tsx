@@ -1,8 +1,9 @@
 /** One field of a question in the setup wizard. */
 import { Checkbox, Input, Radio, Stack } from '@mantine/core';
 import { useTranslation } from 'react-i18next';
-import { type FieldProps, SelectField, TextField } from '#ui/components/fields.tsx';
+import { type FieldProps, TextField } from '#ui/components/fields.tsx';
 import { Notice } from '#ui/components/notice.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { timeZonesWith } from '#ui/components/time-zone.ts';
 import { CHECKED, type Field } from './question.ts';
 import type { SetupState } from './use-setup.ts';

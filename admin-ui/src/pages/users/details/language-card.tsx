@@ -7,9 +7,9 @@ import { INPUTS } from '#ui/api/input-bounds.ts';
 import { AUDIT_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { SelectField } from '#ui/components/fields.tsx';
 import { Card } from '#ui/components/layout.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 
 const LANGUAGES = INPUTS.externalUsers.setLanguage.language;

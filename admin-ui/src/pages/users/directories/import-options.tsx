@@ -7,7 +7,7 @@ import type { api } from '#ui/api/client.ts';
 import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { FileImport } from '#ui/api/types.ts';
-import { SelectField } from '#ui/components/fields.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
 import { Hint } from '#ui/components/text.tsx';
 
 export type ImportOptions = Required<
