@@ -9,11 +9,20 @@ export interface Rate {
  * checking is separate from taking, so that an event can need a token from several buckets.
  */
 export class TokenBucket {
+  readonly #carriesOver: 'used' | 'remaining';
+  #capacity: number | null = null;
   #used = 0;
   #atMs = 0;
 
+  /** `carriesOver` says which number of tokens stays the same when the capacity changes. */
+  constructor(carriesOver: 'used' | 'remaining' = 'used') {
+    this.#carriesOver = carriesOver;
+  }
+
   /** Refills the bucket, and returns the time until it has a token: 0 if it has one now. */
   waitMs({ capacity, periodMs }: Rate, nowMs: number): number {
+    if (this.#carriesOver === 'remaining') this.#used += capacity - (this.#capacity ?? capacity);
+    this.#capacity = capacity;
     const elapsedMs = Math.max(0, nowMs - this.#atMs); // The clock may have been set back.
     this.#used = Math.max(0, Math.min(this.#used, capacity) - (elapsedMs * capacity) / periodMs);
     this.#atMs = nowMs;

@@ -19,7 +19,7 @@ export class RateLimiter {
   /** Takes a token, or returns false if none is left. `limitName` identifies the bucket. */
   take(limitName: string, peer: string, perMinute: number): boolean {
     const key = `${limitName} ${networkOf(peer)}`;
-    const bucket = this.#buckets.get(key) ?? new TokenBucket();
+    const bucket = this.#buckets.get(key) ?? new TokenBucket('remaining');
     this.#buckets.set(key, bucket);
     if (bucket.waitMs({ capacity: perMinute, periodMs: MINUTE_MS }, this.#nowMs()) > 0) return false;
     bucket.take();
