@@ -98,7 +98,6 @@ async function search(
     explicitBufferAttributes: new EveryAttribute(),
   };
   return withDirectory(query, allowed, signal, async (client) => {
-    if (query.inPages) continueAfterEmptyPages(client);
     const pages = query.inPages
       ? client.searchPaginated(base, { ...options, paged: { pageSize: PAGE_ENTRIES } })
       : [await client.search(base, { ...options, sizeLimit: entriesMax })];
@@ -118,21 +117,6 @@ async function search(
     for (const [entry, part] of unfinished) await readRemainingValues(client, entry, part);
     return { entries, references };
   });
-}
-
-/**
- * Only an empty cookie ends a paged search (RFC 2696 §3), but ldapts also stops at an empty page, and does not expose the
- * cookie. A reference without URLs makes it go on.
- */
-function continueAfterEmptyPages(client: Client): void {
-  type Send = (request: unknown) => Promise<{ searchReferences?: { uris: string[] }[] } | undefined>;
-  const internals = client as unknown as { _send: Send };
-  const send = internals._send.bind(client);
-  internals._send = async (request) => {
-    const response = await send(request);
-    response?.searchReferences?.push({ uris: [] });
-    return response;
-  };
 }
 
 /** Accepts `(& (a=1) (b=2) )`, as `ldapsearch` does. Values cannot contain unescaped parentheses (RFC 4515 §3). */
