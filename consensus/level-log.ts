@@ -6,7 +6,7 @@
  * A damaged log still opens. Its intact part can be read, writes are rejected, and `status` reports the damage.
  */
 
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Checkpoints, type LogClock, SYSTEM_CLOCK } from './checkpoints.ts';
 import type {
   AppendResult,
@@ -126,7 +126,7 @@ export abstract class LevelLog implements LocalLog {
       signal.throwIfAborted();
       if (!options.unhurried) return;
       const pauseMs = Math.min(tookMs * SCRUB_PAUSE_FACTOR, SCRUB_PAUSE_MS_MAX);
-      await wait(pauseMs, undefined, { signal, ref: false });
+      await sleep(pauseMs, undefined, { signal, ref: false });
     };
     const knownHead = (): Position | null => {
       const { localHead, quorumHead } = this.status();

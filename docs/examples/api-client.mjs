@@ -1,7 +1,7 @@
 // Adds a user to Sealgate, then lists the users with that address. Requires Node 18 and a token with the scope "people".
 //   SEALGATE_URL=https://gateway.example.org:8443 SEALGATE_TOKEN=sgt_… node api-client.mjs jo@example.org "Jo Doe"
 import { randomUUID } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const ATTEMPTS = 5;
 
@@ -25,7 +25,7 @@ async function call(procedure, input) {
     if (status === 200) return body;
     const isRetryable = status === 503 || status === 429 || body.code === 'under-way';
     if (!isRetryable || attempt === ATTEMPTS) throw new Error(`${body.detail} ${body.remedy}`);
-    await wait(attempt * 1000);
+    await sleep(attempt * 1000);
   }
 }
 

@@ -11,7 +11,7 @@ import { once } from 'node:events';
 import { accessSync, constants, globSync, rmSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import { readClusterFile } from '#node/cluster/membership/cluster-file.ts';
 import { takeLock } from '#node/host/supervisor/process-lock.ts';
@@ -66,7 +66,7 @@ function removeEtcdPidFiles({ etcd }: Layout): void {
 
 /** Retries, because the command fails while processes of a gateway that was stopped during start-up are still exiting. */
 async function stopEtcd(): Promise<boolean> {
-  for (const endMs = performance.now() + STOP_WAIT_MS; performance.now() < endMs; await wait(POLL_MS))
+  for (const endMs = performance.now() + STOP_WAIT_MS; performance.now() < endMs; await sleep(POLL_MS))
     if (spawnSync('sealgate', ['cluster', 'stop-engine'], { stdio: ['ignore', 1, 1] }).status === 0)
       return true;
   return false;
@@ -83,7 +83,7 @@ export async function runContainer(): Promise<number> {
   if (role !== 'webmail') removeEtcdPidFiles(ownLayout());
   while (waitingFor() !== null) {
     if (stopping.signal.aborted) return 0;
-    await wait(POLL_MS);
+    await sleep(POLL_MS);
   }
   if (stopping.signal.aborted) return 0;
   if (process.env.SEALGATE_HOST_IS_INSIDE !== 'yes')

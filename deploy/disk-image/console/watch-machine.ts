@@ -4,7 +4,7 @@
  */
 import { statSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { layoutOf } from '#node/platform/config/layout.ts';
 import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
@@ -89,6 +89,6 @@ export async function watchMachine(): Promise<never> {
       lastError = message;
       return notReady;
     });
-    await wait(show(found) ? SLOW_POLL_MS : FAST_POLL_MS);
+    await sleep(show(found) ? SLOW_POLL_MS : FAST_POLL_MS);
   }
 }

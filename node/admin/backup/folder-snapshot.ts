@@ -5,7 +5,7 @@
  */
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 
 const ATTEMPTS_MAX = 600;
@@ -27,7 +27,7 @@ export async function snapshotFolder(folder: string): Promise<OpenFile[]> {
     if (![folder, `${folder}.tmp`, folder].some((path) => existsSync(path))) return [];
     const files = openUnlessChanging(folder);
     if (files) return files;
-    await wait(RETRY_MS);
+    await sleep(RETRY_MS);
   }
   throw new BackupError(`The files in ${folder} kept changing. Try again when the gateway is less busy.`);
 }

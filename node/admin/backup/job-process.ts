@@ -10,7 +10,7 @@ import { rm } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { PassThrough, type Readable, type Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { RestoreTestResult } from '#domain/admin/backup/backup-run.ts';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
@@ -155,7 +155,7 @@ async function startUnit(request: JobRequest, signal: AbortSignal): Promise<JobP
     if (!signal.aborted && !(await notifications.next()).done)
       return { notifications, output, input: bytes, end };
     await end();
-    await wait(RETRY_MS, null, { signal });
+    await sleep(RETRY_MS, null, { signal });
   }
   throw new BackupError('The backup service does not start. See journalctl -u sealgate-backup.');
 }

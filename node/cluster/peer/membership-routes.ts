@@ -1,5 +1,5 @@
 /** The routes through which gateways join the cluster, or return to it from an older generation. */
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import {
   JOIN_BODY_BYTES_MAX,
@@ -73,7 +73,7 @@ export function joinRoute(cluster: Pick<ClusterClient, 'admit'>, shadow: string,
           return { ...reply, headers: { ...reply.headers, [SHADOW_HEADER]: shadow } };
         }
         log.warn({ member: request.data.node, refusal: admission.refusal }, 'a member was not admitted');
-        if (admission.refusal === 'wrong-token') await wait(WRONG_TOKEN_DELAY_MS);
+        if (admission.refusal === 'wrong-token') await sleep(WRONG_TOKEN_DELAY_MS);
         return refusal(admission.refusal, admission.detail);
       } finally {
         inFlight -= 1;

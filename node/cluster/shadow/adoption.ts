@@ -10,7 +10,7 @@
  */
 
 import { mkdirSync } from 'node:fs';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Lock } from '#domain/kernel/lock.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -147,7 +147,7 @@ export function adoption(ports: AdoptionPorts): Adoption {
       moving.run(async () => {
         for (const { epoch, ids: held } of store.epochsOf(owner)) {
           for (let tries = 0; tries < ADMIT_TRIES && ids.some((id) => held.has(id)); tries++) {
-            if (tries > 0) await wait(ADMIT_PAUSE_MS);
+            if (tries > 0) await sleep(ADMIT_PAUSE_MS);
             const left = ids.filter((id) => held.has(id));
             await moveAdmitted(owner, epoch, left, epoch);
           }

@@ -15,7 +15,7 @@
 
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
@@ -137,7 +137,7 @@ export class Drain {
   /** Right after the drain starts, waits until no more mail can be accepted before counting. */
   async state(): Promise<DrainState> {
     const unsettledMs = this.#sinceMs + SETTLE_MS - performance.now();
-    if (this.#draining && unsettledMs > 0) await wait(unsettledMs);
+    if (this.#draining && unsettledMs > 0) await sleep(unsettledMs);
     const locations = await messageLocations(this.#ports.layout);
     const { line, queued, held } = locations;
     // A holder that has not been notified that a message is done would deliver it again when this gateway stops.

@@ -3,7 +3,7 @@ import { chmodSync, lstatSync, mkdirSync, readlinkSync, rmSync } from 'node:fs';
 import { BlockList, isIP, SocketAddress } from 'node:net';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { syncFolder } from '#node/platform/files/atomic/sync-folder.ts';
 import { readTextIfExists } from '#node/platform/files/read-if-exists.ts';
 import { writeDurable } from '#node/platform/files/write-durable.ts';
@@ -158,6 +158,6 @@ export async function waitUntilApplied(root: string, { interfaces = [] }: Networ
     if (!pending) return;
     if (polls === POLLS_MAX)
       throw new Error(`${pending.name} did not get its addresses; see journalctl -u systemd-networkd`);
-    await wait(POLL_MS);
+    await sleep(POLL_MS);
   }
 }

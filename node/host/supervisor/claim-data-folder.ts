@@ -2,7 +2,7 @@
  * Ensures that only one gateway uses a data folder. The supervisor and each process take a lock before touching it. A
  * second one fails with an error that names the first, which is not disturbed.
  */
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isListening } from '#node/platform/ipc/is-listening.ts';
 import type { ProcessContext } from '#node/platform/runtime/running-process.ts';
 import { isLocked, type LockHolder, lastHolder, takeLock } from './process-lock.ts';
@@ -41,7 +41,7 @@ export async function claimProcess(
   for (let isLogged = false; !takeLock(root, name, supervised); isLogged = true) {
     if (!supervised) throw alreadyRunningError(root, `The process ${name}`, name);
     if (!isLogged) log.warn({ pid: lastHolder(root, name)?.pid }, 'waiting for the previous process to exit');
-    await wait(POLL_MS);
+    await sleep(POLL_MS);
   }
 }
 

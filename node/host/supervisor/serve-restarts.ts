@@ -1,6 +1,6 @@
 /** The server side of supervisor-client.ts. Handles one request at a time, once the gateway has started. */
 import { rmSync, writeFileSync } from 'node:fs';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { Lock } from '#domain/kernel/lock.ts';
 import { settingsFileOf } from '#node/platform/config/edit-settings.ts';
@@ -140,7 +140,7 @@ export async function serveRestarts(
     );
     if (names.includes('web') && (failed.length === 0 || !rollback)) {
       report(failed, false, true);
-      await wait(RESPONSE_GRACE_MS);
+      await sleep(RESPONSE_GRACE_MS);
       failed.push(...(await renew(['web'], settings)));
     }
     if (failed.length === 0 || !rollback || closed) return report(failed, false, false);

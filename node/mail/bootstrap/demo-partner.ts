@@ -6,7 +6,7 @@
  * imports them at its next start.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { certificateDecider, certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { partnerKeyDecider, partnerKeyStream } from '#domain/pki/keys/partner-key.ts';
 import { describeKey } from '#node/formats/crypto/openpgp/lazy-keys.ts';
@@ -31,7 +31,7 @@ export async function importDemoPartner(
   const until = performance.now() + waitMs;
   while (!existsSync(demoCertificateFile(layout))) {
     if (performance.now() > until) return false;
-    await wait(POLL_MS);
+    await sleep(POLL_MS);
   }
   const certificate = readCertificate(readFileSync(demoCertificateFile(layout)));
   const facts = factsOfCertificate(certificate, null);

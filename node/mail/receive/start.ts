@@ -9,7 +9,7 @@
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
 import { healthEndpointOf } from '#node/platform/config/listening-ports.ts';
@@ -159,5 +159,5 @@ function stateWriter(folder: string, log: Log): (state: 'ready' | 'broken' | 'st
 
 async function until(waitMs: number, condition: () => boolean | Promise<boolean>): Promise<void> {
   const untilMs = performance.now() + waitMs;
-  while (performance.now() < untilMs && !(await condition())) await wait(POLL_MS);
+  while (performance.now() < untilMs && !(await condition())) await sleep(POLL_MS);
 }

@@ -8,7 +8,7 @@
  */
 
 import { hash } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { CLOUD_HEADERS } from '#domain/mail/cloud/cloud-routes.ts';
 import { type DestinationSpec, domainOf, type RouteOf } from '#node/mail/routing/mailer-table.ts';
 import {
@@ -72,7 +72,7 @@ export async function openCloudRoutes({ path, openBox, caFile, log }: Ports): Pr
       break;
     } catch (error) {
       if (tries === START_TRIES) throw error;
-      await wait(POLL_MS);
+      await sleep(POLL_MS);
     }
   }
   const { stop } = startJobs(log, [{ name: 'reload cloud routes', intervalMs: POLL_MS, run }]);

@@ -5,7 +5,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import type { ServerCertificate } from '#node/pki/tls/certificate-folder.ts';
 import { listenerCertificate } from '#node/pki/tls/listener-certificate.ts';
@@ -181,7 +181,7 @@ export const start: StartProcess = async (processContext) => {
       // It may be stopping for good, so its gateway gets the chance to collect the last replies.
       const deadlineMs = performance.now() + COLLECT_TIMEOUT_MS;
       while (webmail.builtIn && outbox.list().length > 0 && performance.now() < deadlineMs)
-        await wait(COLLECT_POLL_MS);
+        await sleep(COLLECT_POLL_MS);
       await link.stop();
       await stopTimers();
       await sweep.stop();

@@ -7,7 +7,7 @@
  */
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext, type SecureContext } from 'node:tls';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { readPemFile } from '#node/platform/config/read-text-file.ts';
@@ -114,7 +114,7 @@ export async function listenerCertificate(
       NOTICE_AFTER_MS,
     );
     // `receive` does not wait. It accepts mail without STARTTLS meanwhile.
-    while (section !== 'receive' && all().length === 0) await wait(FIRST_POLL_MS);
+    while (section !== 'receive' && all().length === 0) await sleep(FIRST_POLL_MS);
     clearTimeout(notice);
   }
 

@@ -5,7 +5,7 @@
  * The process ignores input on this socket, so no token is needed.
  */
 import { connect, type Socket } from 'node:net';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type OwnSocket, ownSocket } from './own-socket.ts';
 
 const BEAT_MS = 1000;
@@ -37,7 +37,7 @@ export async function isAlive(path: string, deadAfterMs: number = DEAD_AFTER_MS)
   const hasRecentBeat = (): boolean => performance.now() - heartbeat.heardMs < deadAfterMs;
   if (!(await heartbeat.connected)) return false;
   // This process may have stalled itself, leaving beats unread.
-  if (!hasRecentBeat()) await wait(CATCH_UP_MS);
+  if (!hasRecentBeat()) await sleep(CATCH_UP_MS);
   return hasRecentBeat();
 }
 

@@ -1,5 +1,5 @@
 /** Retries through transient conditions, such as an election or a process restart. */
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const RETRY_MS = 1000;
 
@@ -15,7 +15,7 @@ export async function retryFor<T>(
       return await attempt();
     } catch (error) {
       if (!(error instanceof Error) || !isTransient(error) || performance.now() > endMs) throw error;
-      await wait(RETRY_MS);
+      await sleep(RETRY_MS);
     }
   }
 }

@@ -1,5 +1,5 @@
 /** An IPC client that survives a restart of the server by retrying for up to `waitMs`. Only for idempotent calls. */
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type IpcClient, IpcError, ipcClient } from './client.ts';
 
 const RETRY_MS = 50;
@@ -22,7 +22,7 @@ export function retryingClient<Port>(
         } catch (error) {
           if (!(error instanceof IpcError) || error.code !== 'disconnected') throw error;
           if (closed || performance.now() >= untilMs) throw unavailable(error.message);
-          await wait(RETRY_MS);
+          await sleep(RETRY_MS);
         }
       }
     },

@@ -1,5 +1,5 @@
 /** Lets a starting process wait for something that it cannot run without, such as another process. */
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from './log.ts';
 
 const RETRY_MS = 1000;
@@ -19,6 +19,6 @@ export async function waitFor<T>(
       if (!isTransient(error)) throw error;
       if (isFirst) log.warn({ reason: (error as Error).message }, `waiting for ${what}`);
     }
-    await wait(retryMs);
+    await sleep(retryMs);
   }
 }

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
 import { FILE_MODE, FOLDER_MODE } from '#node/platform/files/modes.ts';
@@ -43,7 +43,7 @@ export async function requestFlush(folder: string, domain: string): Promise<numb
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
     }
-    await wait(POLL_MS);
+    await sleep(POLL_MS);
   }
   return null;
 }

@@ -9,7 +9,7 @@
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { replaceFile } from '#node/platform/files/atomic/replace-file.ts';
@@ -125,7 +125,7 @@ export async function runQueueCommand(
     writeDurable(path, text);
     const deadlineMs = performance.now() + RESULT_TIMEOUT_MS;
     while (performance.now() < deadlineMs) {
-      await wait(POLL_MS);
+      await sleep(POLL_MS);
       const result = readFileSync(resultFile, 'utf8');
       if (result.endsWith('}')) return JSON.parse(result) as CommandResult;
     }

@@ -6,7 +6,7 @@
  * listing's time is spent reading the folder.
  */
 import { readdirSync, statSync } from 'node:fs';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { queueIdOfFile } from './queue-header.ts';
 import { journalLines, journalPath, parseJournalLine, type QueuedState } from './queue-state.ts';
@@ -57,7 +57,7 @@ export async function listWhenJournaled(layout: Layout): Promise<QueueListing> {
   if (ids.length === 0) return listing;
   const deadlineMs = performance.now() + JOURNALED_WITHIN_MS;
   while (ids.length > 0 && performance.now() < deadlineMs) {
-    await wait(POLL_MS);
+    await sleep(POLL_MS);
     const { states, gone } = readJournal(layout);
     ids = ids.filter((id) => !states.has(id) && !gone.has(id));
   }

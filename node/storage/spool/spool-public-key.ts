@@ -3,7 +3,7 @@
  * then. It changes when a gateway is removed from the cluster, so it is re-read periodically.
  */
 
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { readIfExists } from '#node/platform/files/read-if-exists.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 
@@ -18,7 +18,7 @@ export type SpoolPublicKey = () => Uint8Array;
 export async function spoolPublicKey(path: string, log: Pick<Log, 'warn'>): Promise<SpoolPublicKey> {
   const notice = setTimeout(() => log.warn({ path }, 'waiting for the spool key'), NOTICE_AFTER_MS);
   let key = readKey(path);
-  for (; key === null; key = readKey(path)) await wait(RETRY_MS);
+  for (; key === null; key = readKey(path)) await sleep(RETRY_MS);
   clearTimeout(notice);
   let known = key;
   let readAtMs = performance.now();

@@ -6,7 +6,7 @@
  */
 import { hash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { BackupError } from '#node/admin/backup/format/backup-error.ts';
 import { allowedRanges, mayConnect, Refused } from '#node/platform/fetch/address-guard.ts';
 import { ProxyError } from '#node/platform/fetch/forward-proxy.ts';
@@ -203,7 +203,7 @@ function s3Client(access: S3Access, stop: AbortSignal): S3Client {
       const result = await attempt().catch((error) => networkFailure(error, isInUpload));
       if ('message' in result) return result;
       if (!result.isTransient || retry === (isInUpload ? UPLOAD_RETRIES : RETRIES)) throw result.error;
-      await wait(Math.max(result.waitMs, RETRY_MS * 2 ** retry), null, { signal }).catch(() =>
+      await sleep(Math.max(result.waitMs, RETRY_MS * 2 ** retry), null, { signal }).catch(() =>
         Promise.reject(result.error),
       );
     }

@@ -4,7 +4,7 @@
  */
 
 import { existsSync } from 'node:fs';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { CommandFailed } from '#node/admin/client/admin-client.ts';
 import type { Output } from '#node/admin/client/api.ts';
@@ -142,7 +142,7 @@ export const commands: Commands = {
       if (existsSync(layout.clusterFile)) {
         const deadlineMs = performance.now() + INIT_TIMEOUT_MS;
         while ((await api.cluster.status.query()).mode === 'single' && performance.now() < deadlineMs)
-          await wait(INIT_POLL_MS);
+          await sleep(INIT_POLL_MS);
       }
       const result = await api.cluster.token.mutate(input);
       const { members, isCutOffChoiceOpen } = await api.cluster.status.query();

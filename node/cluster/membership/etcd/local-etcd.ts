@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { commandLine, type MemberAddress, startEnvironment } from '#consensus/etcd/command-line.ts';
 import type { EtcdAdministration } from '#consensus/etcd/etcd-administration.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
@@ -125,7 +125,7 @@ export async function etcdReady(
       throw new ClusterError('engine-failed', `etcd has ended; see ${logFile}`);
     if (performance.now() > endMs)
       throw new ClusterError('engine-failed', `etcd does not answer on ${address}; see ${logFile}`);
-    await wait(POLL_MS);
+    await sleep(POLL_MS);
   }
 }
 

@@ -10,7 +10,7 @@
 import { createPrivateKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync, readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { rawEd25519 } from '#consensus/signing.ts';
 import { ClusterError } from '#node/cluster/administration/cluster-error.ts';
 import {
@@ -144,7 +144,7 @@ async function waitUntilListed(
         'The voters have not taken the witness in yet. Run it again with the same token.',
       );
     }
-    await wait(RETRY_MS);
+    await sleep(RETRY_MS);
     response = await send();
   }
   return response;

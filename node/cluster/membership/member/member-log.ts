@@ -1,6 +1,6 @@
 /** Helpers for a member's log: reading it without etcd, fetching from the other gateways, and catching up. */
 
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { LevelEventLog } from '#consensus/level-event-log.ts';
 import type { PeerLog } from '#consensus/peer-log.ts';
 import type { ReplicatedEventLog } from '#consensus/replicated/replicated-event-log.ts';
@@ -73,7 +73,7 @@ export async function waitForPosition(
       logger.info({ at: String(localHead), of: String(position), reason }, 'catching up with the cluster');
       logAtMs = performance.now() + CATCH_UP_LOG_MS;
     }
-    await wait(CATCH_UP_POLL_MS);
+    await sleep(CATCH_UP_POLL_MS);
   }
 }
 

@@ -6,7 +6,7 @@
  * journal has been merged. If that keeps failing, the journal is set aside and merged later, because new rules and
  * revocations take effect only once the fork has ended.
  */
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type AppendResult,
   type ExpectedVersion,
@@ -153,7 +153,7 @@ export async function forkingLedger(
     mayHaveAside = aside.length > 0;
     if (!mayHaveAside && !early && !fork) return merged.clear();
     const { position } = await ledger.head('quorum');
-    while ((await ledger.head()).position < position) await wait(CATCH_UP_POLL_MS, undefined, { signal });
+    while ((await ledger.head()).position < position) await sleep(CATCH_UP_POLL_MS, undefined, { signal });
     await runAll([
       ...aside.map((one) => () => mergeAside(one, signal)),
       async () => (early || fork) && mergeFork(early, signal),

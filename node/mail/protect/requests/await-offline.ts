@@ -2,7 +2,7 @@
  * Offline operation begins a few seconds after the majority is lost. A request that needs a first password or account
  * in between is repeated, so that the sender gets no notice about a wait that is over before they can read it.
  */
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { LedgerPort } from '#node/storage/ledger/port.ts';
 import type { MailboxResponse, PdfPasswordResponse } from '../pipeline/contracts/requests.ts';
 
@@ -28,7 +28,7 @@ export function awaitingOffline<Request, Response extends PdfPasswordResponse | 
       ]);
       if (active) return handle(request);
       if ((untilMs ?? 0) <= nowMs() || (obstacle !== null && obstacle !== 'no-quorum')) break;
-      await wait(RETRY_MS);
+      await sleep(RETRY_MS);
       response = await handle(request);
     }
     return response;

@@ -1,7 +1,7 @@
 /** Responds to the recall page: verifies its token, makes the requested change, and reports each recipient's state. */
 
 import { randomUUID } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { domainOf } from '#domain/formats/address/address.ts';
 import { DAY_MS } from '#domain/kernel/time-units.ts';
 import { finalResultOf, type MessageStatus } from '#domain/partners/webmail/message-status.ts';
@@ -59,7 +59,7 @@ async function respond(
     }
     entries = await entriesOf(ports, message);
     while (!hasFailed && entries.some(isPending) && performance.now() < deadlineMs) {
-      await wait(POLL_MS);
+      await sleep(POLL_MS);
       entries = await entriesOf(ports, message);
     }
   }

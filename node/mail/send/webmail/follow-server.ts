@@ -4,7 +4,7 @@
  */
 
 import { hash } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { PollResponse } from '#node/partners/webmail/protocol/poll.ts';
 import { basicSettings } from '#node/partners/webmail/protocol/shared-settings.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
@@ -152,7 +152,7 @@ export function followServer(route: WebmailRoute, first: SharedState, ports: Fol
   const running = run();
   const inBackground = (task: () => Promise<void>): void => {
     task()
-      .catch(() => wait(RETRY_MIN_MS).then(task))
+      .catch(() => sleep(RETRY_MIN_MS).then(task))
       .catch(() => {}); // The next poll fails too, and reports the error.
   };
   return {

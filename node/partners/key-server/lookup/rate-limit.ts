@@ -5,7 +5,7 @@
  * runs, so concurrency gains nothing and a rejection does not depend on the address.
  */
 
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MINUTE_MS } from '#domain/kernel/time-units.ts';
 import { type Rate, TokenBucket } from '#domain/kernel/token-bucket.ts';
 import { networkOf } from '#node/platform/auth/lockout.ts';
@@ -54,7 +54,7 @@ interface Clock {
   wait(ms: number): Promise<unknown>;
 }
 
-const CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => wait(ms) };
+const CLOCK: Clock = { nowMs: () => performance.now(), wait: (ms) => sleep(ms) };
 
 /** `onFault` is called if the back end does not respond. */
 export function rateLimitedLookup(onFault: (error: Error) => void, clock: Clock = CLOCK): Lookup {

@@ -3,7 +3,7 @@
  * the user sees as an error page; nothing is lost.
  */
 
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { PortalBackend } from '#node/partners/portal/backend/port.ts';
 import { IpcError, ipcClient } from '#node/platform/ipc/client.ts';
 import { type Call, portClient, type Result } from '#node/platform/ipc/port.ts';
@@ -42,7 +42,7 @@ export function backendClient(socketPath: string): PortalBackend & { close(): vo
       } catch (error) {
         if (!(error instanceof IpcError)) throw error;
         if (error.code !== 'disconnected' || performance.now() >= untilMs) return FALLBACKS[method];
-        await wait(RETRY_MS);
+        await sleep(RETRY_MS);
       }
     }
   };

@@ -1,7 +1,7 @@
 /** Lets gateways poll for and collect partners' submissions. */
 
 import { createReadStream, statSync } from 'node:fs';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { FastifyInstance, FastifyReply } from 'fastify';
 import { pollQuerySchema, relayedResponseSchema } from '#node/partners/webmail/protocol/link-port.ts';
 import {
@@ -88,7 +88,7 @@ export function serveSubmissions(
       // The gateway may have failed or lost its majority meanwhile, so requests wait for the next poll.
       return pollResponse();
     }
-    if (isStandby && hasRequests()) await wait(STANDBY_MS);
+    if (isStandby && hasRequests()) await sleep(STANDBY_MS);
     return { ...pollResponse(), ...(hasRequests() && { requests: requests.take(isStandby) }) };
   });
   serveRoute(app, 'respond', async ({ params, body }, reply) => {

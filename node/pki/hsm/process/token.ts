@@ -5,7 +5,7 @@
  * modules, such as p11-kit's client, treat each thread as a separate application; the threads then log in one after
  * another.
  */
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { HsmConsolePort, HsmKey, HsmPort, HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
 import type { Unwrapped } from '#node/pki/hsm/thread/decrypt.ts';
@@ -232,7 +232,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
       const startMs = performance.now();
       const { key, byModule } = (await perform('unwrapRsa', request)) as Unwrapped;
       const tookMs = performance.now() - startMs;
-      if (byModule) await wait(RESPONSE_STEP_MS - (tookMs % RESPONSE_STEP_MS));
+      if (byModule) await sleep(RESPONSE_STEP_MS - (tookMs % RESPONSE_STEP_MS));
       return key;
     },
     guard: (request) => perform('guard', request) as Promise<string | null>,

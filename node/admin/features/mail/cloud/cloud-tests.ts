@@ -4,7 +4,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
 import { hintOf, type ReplyHint } from '#domain/mail/cloud-setup/reply-hints.ts';
 import { buildNotice } from '#domain/mail/notice.ts';
@@ -62,8 +62,8 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
   async function waitForRoute(routeHash: string): Promise<void> {
     const untilMs = performance.now() + RESPONSE_TIMEOUT_MS;
     const isPresent = (): boolean => readTextIfExists(layout.receiveCloud)?.includes(routeHash) ?? false;
-    while (!isPresent() && performance.now() < untilMs) await wait(POLL_MS);
-    await wait(SEND_POLL_MS);
+    while (!isPresent() && performance.now() < untilMs) await sleep(POLL_MS);
+    await sleep(SEND_POLL_MS);
   }
 
   async function enqueueTest(server: string, to: string): Promise<QueueHeader> {
@@ -120,7 +120,7 @@ export function cloudTests(deps: ServiceDeps, queryGateways: QueryGateways) {
         .flatMap((mail) => mail.parts.sent)
         .findLast(({ event }) => REPLY_EVENTS.includes(event));
       if (last) return { taken: last.event === 'delivered', host: last.nextHop, answer: last.reply };
-      await wait(POLL_MS);
+      await sleep(POLL_MS);
     }
     return null;
   }

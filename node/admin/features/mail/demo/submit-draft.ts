@@ -1,6 +1,6 @@
 /** Submits messages to the gateway's own listeners by SMTP, as a mail server would, and reports what became of them. */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { domainOf } from '#domain/formats/address/address.ts';
 import type { ClusterTraces } from '#node/admin/features/mail/messages/cluster-traces.ts';
 import type { RecipientOutcome } from '#node/admin/features/mail/messages/trace-model.ts';
@@ -65,7 +65,7 @@ async function awaitOutcomes(
       );
     const isPending = outcomes.some(({ status }) => status === 'processing' || status === 'queued');
     if (!isPending || performance.now() > deadline) return outcomes;
-    await wait(POLL_MS);
+    await sleep(POLL_MS);
   }
 }
 

@@ -6,7 +6,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { domainOf } from '#domain/formats/address/address.ts';
 import { Lock } from '#domain/kernel/lock.ts';
 import { HOUR_MS } from '#domain/kernel/time-units.ts';
@@ -81,7 +81,7 @@ export function ediscoveryService(deps: ServiceDeps & { readonly archive: Archiv
         const { code } = error as { code?: string };
         if (retries >= RETRIES_MAX || (code !== 'unavailable' && code !== 'disconnected'))
           throwRefusal(error as Error);
-        await wait(RETRY_MS);
+        await sleep(RETRY_MS);
       }
     }
   }

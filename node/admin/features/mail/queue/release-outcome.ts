@@ -1,5 +1,5 @@
 /** Waits until a quarantined message has been processed again, and finds out where it went. */
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import { causeOf } from '#node/admin/features/mail/messages/trace-model.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -32,7 +32,7 @@ export async function releaseOutcome(
 ): Promise<ReleaseOutcome> {
   const deadlineMs = performance.now() + timeoutMs;
   while (performance.now() < deadlineMs) {
-    await wait(POLL_MS);
+    await sleep(POLL_MS);
     if (isBeingReleased(ports.layout, part.holdId)) continue;
     const outcome = await findOutcome(ports, part, requestedAtMs);
     if (outcome !== null) return outcome;

@@ -5,7 +5,7 @@
  * Only `protect` can decrypt them. While it is unavailable, the envelope comes from the trace.
  */
 import { existsSync, readdirSync, statSync } from 'node:fs';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { LocalTraces } from '#node/admin/features/mail/messages/local-traces.ts';
 import type { SpoolCalls, SpooledEnvelope } from '#node/mail/protect/spool/spool-commands.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
@@ -106,7 +106,7 @@ export function spooledMessages({ layout, protect, traces }: SpoolPorts) {
       (id) => !waits.has(id) && Date.now() - (spooledAtMs(id) ?? 0) < JUST_ARRIVED_MS,
     );
     const deadlineMs = performance.now() + RESPONSE_MS;
-    while (arrived.some(isStillHere) && performance.now() < deadlineMs) await wait(POLL_MS);
+    while (arrived.some(isStillHere) && performance.now() < deadlineMs) await sleep(POLL_MS);
     return ids;
   }
 

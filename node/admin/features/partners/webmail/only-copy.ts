@@ -1,6 +1,6 @@
 /** Decides whether webmail servers can be taken out of service without making messages unreachable. */
 
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
@@ -40,7 +40,7 @@ export async function requireOtherCopy(
 ): Promise<void> {
   const remaining = models.webmail.servers().flatMap(({ name }) => (leaving.includes(name) ? [] : name));
   const deadlineMs = performance.now() + CATCH_UP_TIMEOUT_MS;
-  for (; ; await wait(POLL_MS)) {
+  for (; ; await sleep(POLL_MS)) {
     const states = readWebmailState(layout).servers;
     const [problem] = leaving.flatMap((name) => onlyCopyOn(name, remaining, states) ?? []);
     if (problem === undefined) return;

@@ -1,6 +1,6 @@
 /** Reads decision records in a separate thread per request, so that the admin server stays responsive. */
 
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Lock } from '#domain/kernel/lock.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
@@ -61,7 +61,7 @@ export function localRecords(
       const { organisation, version, mailsMax, sinceMs } = trial;
       const saved = () => policy.of(organisation ?? null);
       const untilMs = performance.now() + DRAFT_WAIT_MS;
-      while (saved().version < version && performance.now() < untilMs) await wait(POLL_MS);
+      while (saved().version < version && performance.now() < untilMs) await sleep(POLL_MS);
       const { draft } = saved();
       const published = saved().published ?? policy.published;
       if (saved().version !== version || !published || !draft) return undefined;

@@ -3,7 +3,7 @@
  * it out on its own (node/cluster/membership/member/own-departure.ts). A departure is a drain whose `aim` is either to
  * leave the cluster (`out`) or to stay in it without messages (`empty`).
  */
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterCommand } from '#domain/cluster/cluster-messages.ts';
 import { REPLACEMENT_STREAM, replacementDecider } from '#domain/cluster/replacement.ts';
@@ -87,7 +87,7 @@ export function departures(
         if (state?.draining === on) return state;
         if (performance.now() > endMs)
           return state ?? { ...NO_RESPONSE, waitsFor: `${name} is not responding` };
-        await wait(POLL_MS);
+        await sleep(POLL_MS);
       }
     },
     /**

@@ -5,7 +5,7 @@
  * The run level that it sets expires, so the gateway returns even if this process is killed.
  */
 import { randomUUID } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { DrillMeasurement } from '#domain/admin/system/drill-report.ts';
 import { type RecordDeps, recordAction } from '#node/admin/features/system/host/action-record.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
@@ -72,7 +72,7 @@ async function measure(
     answersItself = answer.kind === 'served' && answer.gateway === self;
     if (answer.kind !== 'served' || answersItself) streak = [];
     else streak.push({ atMs: elapsedMs(), gateway: answer.gateway });
-    await wait(intervalMs);
+    await sleep(intervalMs);
   }
   return {
     service: endpoint.service,

@@ -4,7 +4,7 @@
  */
 
 import { randomUUID } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import {
   DRILL_SERVICES,
@@ -179,8 +179,8 @@ export function failoverDrill(
   /** Returns what is still wrong after the timeout. */
   async function awaitHealth(): Promise<DrillNote[]> {
     const endMs = performance.now() + RETURN_TIMEOUT_MS;
-    while ((await survey()).obstacles.length > 0 && performance.now() < endMs) await wait(POLL_MS);
-    await wait(SETTLE_MS);
+    while ((await survey()).obstacles.length > 0 && performance.now() < endMs) await sleep(POLL_MS);
+    await sleep(SETTLE_MS);
     return (await survey()).obstacles;
   }
 

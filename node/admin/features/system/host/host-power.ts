@@ -1,5 +1,5 @@
 /** Reboots or shuts down an appliance through its privileged service, after draining the gateway. */
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { PowerAction } from '#domain/admin/system/machine-events.ts';
 import { votes } from '#domain/cluster/gateway-role.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -64,7 +64,7 @@ export async function changePower(
   try {
     await recordAction(deps, { type: 'HostPowerRequested', action }, by);
     const endMs = performance.now() + (before?.level === 'stopped' ? 0 : DRAIN_MS);
-    do await wait(POLL_MS);
+    do await sleep(POLL_MS);
     while (performance.now() < endMs && !isCancelled() && (await inProgress().catch(() => 0)) > 0);
     if (isCancelled()) throw new Error('an operator changed the run level');
     // Another member may have left during the drain, for example because it was shut down too.

@@ -1,7 +1,7 @@
 /** The cluster's hosts: this one directly, and the others through `peer`. */
 
 import { randomUUID } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -100,7 +100,7 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
     const endMs = performance.now() + REMOTE_ACTION_TIMEOUT_MS;
     const response = await sendRequest(others, node, HOST_ACTION, { request, by }, REMOTE_ACTION_TIMEOUT_MS);
     if (response !== null || sinceMs === null) return response;
-    for (; performance.now() < endMs; await wait(POLL_MS)) {
+    for (; performance.now() < endMs; await sleep(POLL_MS)) {
       if (((await peerStartTime(node)) ?? sinceMs) !== sinceMs) return {};
     }
     return null;

@@ -4,7 +4,7 @@
  */
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { HOST_SERVERS, type HostServer } from '#domain/admin/system/shared-certificates.ts';
 import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { accountKey } from '#node/pki/ca/connectors/acme-client.ts';
@@ -92,7 +92,7 @@ export function hostInstaller(deps: ServiceDeps, keys: SharedKeys) {
   const openChallenges: OpenChallenges = async () => {
     const deadlineMs = performance.now() + ARRIVAL_TIMEOUT_MS;
     while (onWebmailServers(false).some(({ state }) => state === 'pending') && performance.now() < deadlineMs)
-      await wait(ARRIVAL_POLL_MS);
+      await sleep(ARRIVAL_POLL_MS);
     const servers = onWebmailServers(false);
     const missing = servers
       .filter(({ state }) => state !== 'installed')

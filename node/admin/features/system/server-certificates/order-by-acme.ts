@@ -7,7 +7,7 @@
 import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import type { AcmeTerms } from '#domain/admin/system/shared-certificates.ts';
 import { ia5String, implicit, sequence } from '#node/formats/crypto/asn1/der-writer.ts';
@@ -119,7 +119,7 @@ async function pollUntilSettled<T extends { status: string }>(
     const askAtMs = Math.max(retryAfter(response, nowMs()) ?? nowMs() + backoffMs, nowMs() + POLL_MS_MIN);
     if (askAtMs > deadlineMs)
       throw new StillPending({ kind: 'failed', why: 'the CA has not completed the order yet', askAtMs });
-    await wait(askAtMs - nowMs(), null, { signal: stopped });
+    await sleep(askAtMs - nowMs(), null, { signal: stopped });
   }
 }
 

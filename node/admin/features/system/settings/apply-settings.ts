@@ -3,7 +3,7 @@
  * start with it. Changes to shared settings are only recorded here, and follow-shared.ts applies them.
  */
 import { createHash, randomUUID } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
 import {
   SHARED_SETTINGS_STREAM,
@@ -71,7 +71,8 @@ export function settingsApplier(deps: ServiceDeps): SettingsApplier {
   /** If this process was restarted, only its successor can learn the result. */
   async function followRestart(): Promise<void> {
     let last = await supervisor.lastRestart();
-    for (; last?.webFollows; last = await supervisor.lastRestart()) await wait(POLL_MS, null, { ref: false });
+    for (; last?.webFollows; last = await supervisor.lastRestart())
+      await sleep(POLL_MS, null, { ref: false });
     if (!last?.undone) return;
     // Other features request restarts too. Ours was rolled back if the file has its previous values again.
     const change = await loadState(ledger, settingsDecider, stream);

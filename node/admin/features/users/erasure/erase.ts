@@ -8,7 +8,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import { setTimeout as wait } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { domainOf } from '#domain/formats/address/address.ts';
 import type { Decider } from '#domain/kernel/decider.ts';
 import { memoised } from '#domain/kernel/memoised.ts';
@@ -127,7 +127,7 @@ async function eraseInRounds(
     const step = steps(deps, address, recorded.goes);
     for (const kind of ERASED_KINDS)
       for (const id of toErase[kind] ?? []) await step[kind](id, metaForStep(roundActor, `${kind}|${id}`));
-    await wait(SETTLE_MS);
+    await sleep(SETTLE_MS);
   }
   throw new AdminRefusal('conflict', 'erasure.mailKeepsArriving');
 }
