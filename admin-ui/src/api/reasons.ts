@@ -2,7 +2,7 @@
 import type { TFunction } from 'i18next';
 
 /** The server's `Reason`, with the lists that may appear among its parameters. */
-type Value =
+export type Value =
   | string
   | number
   | readonly Value[]

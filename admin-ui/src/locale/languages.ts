@@ -57,9 +57,10 @@ export async function withTexts<Module>(loading: Promise<Module>): Promise<Modul
 
 /** A key that may be in the part that has not been loaded is left blank until that has arrived. */
 function onMissingText(key: string, fallback?: string): string {
-  if (loaded.has(`${i18next.language}rest`) || START_PREFIXES.some((prefix) => key.startsWith(prefix)))
+  const part = key.startsWith('refused.') ? 'errors' : 'rest'; // A report may quote a refusal.
+  if (loaded.has(i18next.language + part) || START_PREFIXES.some((prefix) => key.startsWith(prefix)))
     return fallback ?? key;
-  loadPart('rest').catch(() => undefined); // The next page reports it.
+  loadPart(part).catch(() => undefined); // The next page reports it.
   return fallback ?? '';
 }
 

@@ -1,39 +1,36 @@
-/** The admin UI translates the server's English notes on keys by recognising their wording. */
+/** The admin UI translates the notes on keys by their codes, and those of a saved report by their wording. */
 import assert from 'node:assert/strict';
-import { globSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { createInstance } from 'i18next';
-import { ownKeyNote } from '#node/admin/features/pki/certificates/import-notes.ts';
+import {
+  errorNote,
+  joinNotes,
+  keyNote,
+  namedNote,
+  ownKeyNote,
+} from '#node/admin/features/pki/certificates/import-notes.ts';
+import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { adminTexts } from '#test/support/admin-texts.ts';
 import { noteText } from '../../../admin-ui/src/pages/certificates/note-text.ts';
 
-const catalogue = (language: string): { keyNote: Record<string, string> } =>
-  JSON.parse(readFileSync(`locales/${language}/admin/key-notes.json`, 'utf8'));
-
-it('translates each sentence of a note and keeps its values', async () => {
-  const t = await createInstance().init({
-    lng: 'de',
-    resources: { de: { translation: catalogue('de') } },
-    interpolation: { escapeValue: false },
-  });
-  const note = ownKeyNote({
-    sign: { can: false, why: 'ended', atMs: 0 },
-    encrypt: { can: true },
-  } as Parameters<typeof ownKeyNote>[0]);
-  assert.equal(
-    noteText(`${note} Unknown.`, t),
-    'Kann entschlüsseln, aber nicht signieren. Der Signaturschlüssel ist am 1970-01-01 abgelaufen. Unknown.',
-  );
-  assert.equal(noteText('the token lacks CKM_ECDSA', t), 'das Token unterstützt CKM_ECDSA nicht');
+const t = await createInstance().init({
+  lng: 'de',
+  resources: { de: { translation: adminTexts('de') } },
+  interpolation: { escapeValue: false },
 });
 
-it('has the wording that the server uses', () => {
-  const source = globSync('node/admin/features/pki/{certificates,hsm-keys}/*.ts')
-    .map((file) => readFileSync(file, 'utf8'))
-    .join();
-  const variable = /\{\{\w+\}\}|(?<=for )(?:signatures|encryption)|a message|a directory|this gateway/;
-  const parts = Object.values(catalogue('en').keyNote).flatMap((text) => text.split(variable));
-  assert.deepEqual(
-    parts.filter((part) => !source.includes(part)),
-    [],
-  );
+const expired = ownKeyNote({ sign: { can: false, why: 'ended', atMs: 0 }, encrypt: { can: true } });
+const GERMAN =
+  'Kann entschlüsseln, aber nicht signieren. Der Signaturschlüssel ist am 1970-01-01 abgelaufen.';
+
+it('translates a note by its code, whatever its English text is', () => {
+  assert.equal(expired.note, 'It can decrypt but not sign. Its key for signatures expired on 1970-01-01.');
+  const { noteCode } = joinNotes(namedNote('jo@example.org', errorNote(refusal('not-a-ca'))), expired);
+  assert.equal(noteText({ note: 'Reworded.', noteCode }, t), `jo@example.org: Dies ist keine CA. ${GERMAN}`);
+});
+
+it('translates each known sentence of a saved note and keeps its values', () => {
+  assert.equal(noteText({ note: `${expired.note} Unknown.` }, t), `${GERMAN} Unknown.`);
+  const { note } = keyNote('missingMechanism', { mechanism: 'CKM_ECDSA' });
+  assert.equal(noteText({ note }, t), 'das Token unterstützt CKM_ECDSA nicht');
 });

@@ -51,7 +51,7 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
               {entry.what === 'authority' ? (
                 <AuthorityNote entry={entry} />
               ) : (
-                entry.note !== '' && <Caption long>{noteText(entry.note, t)}</Caption>
+                entry.note !== '' && <Caption long>{noteText(entry, t)}</Caption>
               )}
             </div>
             <StatusBadge tone={OUTCOME_TONES[entry.outcome]}>
@@ -65,7 +65,7 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
 }
 
 /** Offers to trust an imported CA. Once it is trusted, the note of the import is out of date. */
-function AuthorityNote({ entry: { id, name, note } }: { entry: ImportReport['entries'][number] }) {
+function AuthorityNote({ entry: { id, name, note, noteCode } }: { entry: ImportReport['entries'][number] }) {
   const { t } = useTranslation();
   const can = useCan();
   const mayChange = useMayChange();
@@ -76,7 +76,7 @@ function AuthorityNote({ entry: { id, name, note } }: { entry: ImportReport['ent
   if (known?.state === 'trusted') return <Caption>{t('undecided.trusted.done')}</Caption>;
   return (
     <>
-      {note !== '' && <Caption long>{noteText(note, t)}</Caption>}
+      {note !== '' && <Caption long>{noteText({ note, noteCode }, t)}</Caption>}
       {known?.state === 'untrusted' && mayChange('authority') && (
         <TrustButton id={known.id} name={name} trust="trusted" procedure={api.certificates.setTrust} />
       )}

@@ -23,8 +23,10 @@ type Step = 'import' | 'erase';
 type Rows = Awaited<ReturnType<typeof api.residentKeys.plan.query>>;
 
 const problemsOf = (rows: Rows, t: TFunction): string[] =>
-  rows.flatMap(({ keyId, owner, problem }) =>
-    problem === null ? [] : `${owner} (${keyId.slice(0, 8)}): ${noteText(problem, t)}`,
+  rows.flatMap(({ keyId, owner, problem, problemCode }) =>
+    problem === null
+      ? []
+      : `${owner} (${keyId.slice(0, 8)}): ${noteText({ note: problem, noteCode: problemCode }, t)}`,
   );
 
 /** `isHidden` hides only the button, so that an open dialog can finish. */

@@ -241,7 +241,7 @@ function ImportReportRows({ entries, hiddenCount }: { entries: readonly Entry[];
             (row) => t(`importOutcome.${row.outcome}`),
             (row) => OUTCOME_TONES[row.outcome],
           ),
-          { label: t('list.details'), value: (row) => noteText(row.note, t), width: '35%' },
+          { label: t('list.details'), value: (row) => noteText(row, t), width: '35%' },
         ]}
         rowKey={(row) => String(row.index)}
         onOpen={setOpen}
@@ -251,7 +251,7 @@ function ImportReportRows({ entries, hiddenCount }: { entries: readonly Entry[];
         <SidePanel title={open.name} onClose={() => setOpen(null)}>
           <Caption long>{open.file}</Caption>
           {open.about && <EntryDetails about={open.about} />}
-          <LongText>{noteText(open.note, t)}</LongText>
+          <LongText>{noteText(open, t)}</LongText>
         </SidePanel>
       )}
     </>

@@ -19,6 +19,7 @@ import { BodyText, Caption, LongText, RowTitle } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { useAction } from '#ui/components/use-action.ts';
 import { useForm } from '#ui/components/use-form.ts';
+import { noteText } from '../note-text.ts';
 import { EntryDetails } from '../report-list.tsx';
 import { SourcesForm } from './sources-form.tsx';
 
@@ -62,7 +63,7 @@ function FindCard() {
     });
     const [first] = report.entries;
     if (report.entries.every(({ outcome }) => outcome === 'refused'))
-      throw new TextError('refusal.not-allowed', { cause: first?.note });
+      throw new TextError('refusal.not-allowed', { cause: first && noteText(first, t) });
     toast(t('keyServers.imported'));
     find.mutate();
   };
@@ -121,7 +122,7 @@ function Findings({ findings, onImport }: { findings: SourceFindings; onImport(k
                 {t(`imported.${key.entry.what}`)}: {key.entry.name}
               </LongText>
               {key.entry.about && <EntryDetails about={key.entry.about} />}
-              {key.entry.note !== '' && <Caption>{key.entry.note}</Caption>}
+              {key.entry.note !== '' && <Caption>{noteText(key.entry, t)}</Caption>}
             </div>
             {key.entry.outcome === 'new' && can('certificates.import') ? (
               <RowButton onClick={() => onImport(key)}>{t('keyServers.import')}</RowButton>

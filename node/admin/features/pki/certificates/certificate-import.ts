@@ -40,6 +40,7 @@ import {
   openPgpDomainKey,
   smimeDomainKey,
 } from './import-domain-keys.ts';
+import { errorNote, keyNote, type Note } from './import-notes.ts';
 import { importOwnOpenPgp, type OpenedOpenPgpKey, openOpenPgpKey } from './import-openpgp-keys.ts';
 import { importPartnerKey, previewPartnerKey } from './import-partner-key.ts';
 import { trustRoot } from './import-roots.ts';
@@ -103,12 +104,12 @@ export async function previewFile(
   const opened = await openFile(deps, request).catch(throwRefusal);
   const entries = [...opened.entries, ...opened.smime.flatMap((file) => file.refused)];
   const ownKey = (name: string): ImportEntry => {
-    return { what: 'private-key', name, outcome: 'new', note: 'Includes its private key.', id: null };
+    return { what: 'private-key', name, outcome: 'new', ...keyNote('withPrivateKey'), id: null };
   };
   for (const { name } of opened.smime.flatMap((file) => file.keys)) entries.push(ownKey(name));
   for (const entry of readCertificateBundle(certificatesOf(opened))) {
     if (entry.ok) entries.push(previewCertificate(deps, entry.certificate, atMs));
-    else entries.push(unreadable(`entry ${entry.entry}`, entry.reason));
+    else entries.push(unreadable(`entry ${entry.entry}`, errorNote(entry.reason)));
   }
   for (const { made } of opened.ownOpenPgp) {
     const { name, about } = await previewPartnerKey(deps, made.publicKey, atMs);
@@ -207,11 +208,10 @@ async function openFile(deps: ServiceDeps, request: ImportRequest): Promise<Pars
     } catch (error) {
       const { code, message } = error as Error & { code?: string };
       if (code !== 'wrong-password' && code !== 'malformed') throw error;
-      if (code === 'malformed') opened.entries.push(unreadable(name, message));
+      if (code === 'malformed') opened.entries.push(unreadable(name, errorNote(message)));
       else {
         passwordError ??= error;
-        const note =
-          'The password is incorrect for this entry. Import the file again with the correct password.';
+        const note = keyNote('wrongPassword');
         opened.entries.push(refusedKey(name, note));
       }
     }
@@ -219,7 +219,7 @@ async function openFile(deps: ServiceDeps, request: ImportRequest): Promise<Pars
   const openPart = async (part: KeyFilePart, name: string): Promise<void> => {
     switch (part.kind) {
       case 'unreadable':
-        opened.entries.push(unreadable(part.name, part.reason));
+        opened.entries.push(unreadable(part.name, errorNote(part.reason)));
         return;
       case 'certificates':
         opened.certificates.push(part.octets);
@@ -237,7 +237,7 @@ async function openFile(deps: ServiceDeps, request: ImportRequest): Promise<Pars
         const revocations = standaloneRevocations(part.octets);
         if (damage !== null || keys.length + revocations.length === 0) {
           opened.entries.push(
-            unreadable('OpenPGP key', damage ? `damaged: ${damage}` : 'it contains no key'),
+            unreadable('OpenPGP key', damage ? errorNote(`damaged: ${damage}`) : keyNote('noKey')),
           );
         }
         for (const key of keys) {
@@ -288,7 +288,7 @@ async function importSmime(
   }
   const done = new Set<string>();
   for (const [index, entry] of bundle.entries()) {
-    if (!entry.ok) entries.push(unreadable(`entry ${entry.entry}`, entry.reason));
+    if (!entry.ok) entries.push(unreadable(`entry ${entry.entry}`, errorNote(entry.reason)));
     else if (!done.has(entry.certificate.sha256)) {
       done.add(entry.certificate.sha256);
       const { publicKeySha256 } = entry.certificate;
@@ -333,11 +333,11 @@ async function assignKeys(
   for (const address of users) await assignBestKeys(deps, address, technology, by);
 }
 
-const unreadable = (name: string, note: string): ImportEntry => ({
+const unreadable = (name: string, note: Note): ImportEntry => ({
   what: 'unreadable',
   name,
   outcome: 'refused',
-  note,
+  ...note,
   id: null,
 });
 

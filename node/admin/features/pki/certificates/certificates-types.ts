@@ -1,5 +1,6 @@
 /** Certificates and keys for the admin server: lists, import, export, trust, revocation. */
 
+import type { Message } from '#domain/kernel/text/message.ts';
 import type { TagMark } from '#domain/pki/partners/key-assignments.ts';
 import type { MailForm, ProfileName } from '#domain/pki/partners/partner.ts';
 
@@ -137,6 +138,8 @@ export interface ImportEntry {
   readonly outcome: 'new' | 'imported' | 'already-known' | 'refused';
   /** Why it was rejected, or a warning (expired, no address); otherwise empty. */
   readonly note: string;
+  /** The note as a message code. Absent in the report of a resumed import. */
+  readonly noteCode?: Message;
   readonly id: string | null;
   /** An OpenPGP key that its owner has revoked. */
   readonly revoked?: true;

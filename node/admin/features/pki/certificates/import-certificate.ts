@@ -13,7 +13,7 @@ import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { KnownCertificate } from '#projections/certificates.ts';
 import type { ImportEntry } from './certificates-types.ts';
-import { AUTHORITY_WITH_ADDRESS, NO_ADDRESS, UNTRUSTED_AUTHORITY } from './import-notes.ts';
+import { errorNote, keyNote, NO_NOTE, type Note } from './import-notes.ts';
 import { isTrustedAuthority } from './known-certificates.ts';
 
 export async function importCertificate(
@@ -36,8 +36,8 @@ export async function importCertificate(
   };
   const meta = metaForStep(by, index);
   const done = await execute(deps.ledger, certificateDecider, certificateStream(facts.sha256), command, meta);
-  if (done.kind === 'refused') return { ...base, outcome: 'refused', note: refusal(done.refusal).message };
-  return { ...base, outcome: 'imported', note: noteOn(deps, facts, by.atMs) };
+  if (done.kind === 'refused') return { ...base, outcome: 'refused', ...errorNote(refusal(done.refusal)) };
+  return { ...base, outcome: 'imported', ...noteOn(deps, facts, by.atMs) };
 }
 
 /** Describes a certificate without importing it. */
@@ -48,10 +48,10 @@ export function previewCertificate(
 ): ImportEntry {
   const facts = factsOfCertificate(certificate, null);
   const outcome = deps.models.certificates.get(facts.sha256) ? 'already-known' : 'new';
-  return { ...entryOf(facts), outcome, note: noteOn(deps, facts, atMs) };
+  return { ...entryOf(facts), outcome, ...noteOn(deps, facts, atMs) };
 }
 
-function entryOf(facts: CertificateFacts): Omit<ImportEntry, 'outcome' | 'note'> {
+function entryOf(facts: CertificateFacts): Omit<ImportEntry, 'outcome' | keyof Note> {
   const { addresses, subject, issuer, sha256, notBefore, notAfter } = facts;
   return {
     what: facts.usages.includes('ca') ? 'authority' : 'certificate',
@@ -67,31 +67,33 @@ async function trustKnown(
   { facts, status, trust, origin }: KnownCertificate,
   by: Actor,
   index: number,
-): Promise<Pick<ImportEntry, 'outcome' | 'note'>> {
+): Promise<Pick<ImportEntry, 'outcome' | keyof Note>> {
   const outcome = 'already-known';
-  if (status === 'revoked') return { outcome, note: 'It has been revoked, which cannot be undone.' };
-  if (isBlankCertificate(facts)) return { outcome, note: 'It was distrusted before its owner was erased.' };
-  if (trust === 'distrusted') return { outcome, note: 'It is distrusted. Trust it to use it again.' };
+  if (status === 'revoked') return { outcome, ...keyNote('revoked') };
+  if (isBlankCertificate(facts)) return { outcome, ...keyNote('distrustedBeforeErasure') };
+  if (trust === 'distrusted') return { outcome, ...keyNote('distrusted') };
   if (trust === 'trusted' || by.atMs > facts.notAfter) return { outcome, note: '' };
-  if (facts.usages.includes('ca')) return { outcome, note: noteOn(deps, facts, by.atMs) };
+  if (facts.usages.includes('ca')) return { outcome, ...noteOn(deps, facts, by.atMs) };
   const meta = metaForStep(by, index);
   const command = { type: 'TrustCertificate' as const, at: by.atMs };
   const done = await execute(deps.ledger, certificateDecider, certificateStream(facts.sha256), command, meta);
-  if (done.kind === 'refused') return { outcome, note: refusal(done.refusal).message };
-  const source = origin === 'directory' ? 'a directory' : 'a message';
-  return { outcome: 'imported', note: `It was already known from ${source} and is now trusted.` };
+  if (done.kind === 'refused') return { outcome, ...errorNote(refusal(done.refusal)) };
+  return {
+    outcome: 'imported',
+    ...keyNote(origin === 'directory' ? 'knownFromDirectory' : 'knownFromMessage'),
+  };
 }
 
-function noteOn({ models }: ServiceDeps, facts: CertificateFacts, atMs: number): string {
+function noteOn({ models }: ServiceDeps, facts: CertificateFacts, atMs: number): Note {
   const { notAfter, addresses, usages, keyId } = facts;
-  if (keyId !== null) return ''; // The note for one of our own is on its private key's entry.
+  if (keyId !== null) return NO_NOTE; // The note for one of our own is on its private key's entry.
   if (usages.includes('ca')) {
-    if (addresses.length > 0) return AUTHORITY_WITH_ADDRESS;
+    if (addresses.length > 0) return keyNote('markedAsCa');
     const authority = { status: 'known', trust: 'by-path', origin: 'operator', facts } as const;
-    return isTrustedAuthority(models, authority) ? '' : UNTRUSTED_AUTHORITY;
+    return isTrustedAuthority(models, authority) ? NO_NOTE : keyNote('untrustedCa');
   }
-  if (atMs > notAfter) return 'It has expired. It is stored but never used for encryption.';
-  if (addresses.length === 0) return NO_ADDRESS;
-  if (usages.length === 0) return 'It is not intended for email. It is stored but never used.';
-  return usages.includes('encrypt') ? '' : 'It is used only to verify signatures, not for encryption.';
+  if (atMs > notAfter) return keyNote('expired');
+  if (addresses.length === 0) return keyNote('noAddress');
+  if (usages.length === 0) return keyNote('notForEmailStored');
+  return usages.includes('encrypt') ? NO_NOTE : keyNote('verifiesOnly');
 }

@@ -10,6 +10,7 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { allowsMailUsage, domainsNamed, isCa } from '#node/formats/crypto/x509/mail-usage.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-types.ts';
+import { errorNote, keyNote, type Note } from './import-notes.ts';
 import { assignKey } from './key-assignments.ts';
 import { fingerprintIn } from './known-certificates.ts';
 
@@ -21,8 +22,8 @@ export interface DomainKey {
   /** The file contains its private key. */
   readonly isOwn: boolean;
   readonly domains: readonly string[];
-  /** Why a partner's key is of no use for a domain; otherwise empty. */
-  readonly problem: string;
+  /** Why a partner's key is of no use for a domain. */
+  readonly problem: Note | null;
 }
 
 /**
@@ -36,10 +37,8 @@ export function smimeDomainKey(
   listed: readonly string[],
 ): DomainKey {
   const isUsable = allowsMailUsage(certificate, 'encrypt') || allowsMailUsage(certificate, 'sign');
-  const unusable = isUsable ? '' : 'It is not intended for email.';
-  const problem = isCa(certificate)
-    ? 'It is a CA certificate, so it cannot be used for encryption.'
-    : unusable;
+  const unusable = isUsable ? null : keyNote('notForEmail');
+  const problem = isCa(certificate) ? keyNote('isCa') : unusable;
   return {
     entry,
     keyPair: certificate.publicKeySha256,
@@ -51,7 +50,7 @@ export function smimeDomainKey(
 
 export function openPgpDomainKey(entry: ImportEntry, isOwn: boolean, listed: readonly string[]): DomainKey {
   const named = (entry.about?.addresses ?? []).flatMap((address) => domainOfKeys(address) ?? []);
-  const problem = entry.revoked ? 'Its owner revoked it.' : '';
+  const problem = entry.revoked ? keyNote('ownerRevoked') : null;
   return {
     entry,
     keyPair: fingerprintIn(entry.id ?? ''),
@@ -70,8 +69,6 @@ export function holdersOf(deps: ServiceDeps, keys: readonly DomainKey[], keyPair
   return [...domains].filter((domain) => isOurDomain(deps, domain)).map(domainKeysAddress);
 }
 
-const NO_DOMAIN = 'It names no domain, so it is not assigned to one. Add its file to the domain list.';
-
 /** Returns one entry for each key and domain. `imported` are the other entries of the same file. */
 export async function assignDomainKeys(
   deps: ServiceDeps,
@@ -84,12 +81,11 @@ export async function assignDomainKeys(
   const hasFailed = imported.some(({ what, outcome }) => what === 'private-key' && outcome === 'refused');
   for (const key of keys) {
     const base = { ...key.entry, what: 'domain-key' } as const;
-    if (key.domains.length === 0) entries.push({ ...base, outcome: 'refused', note: NO_DOMAIN });
+    if (key.domains.length === 0) entries.push({ ...base, outcome: 'refused', ...keyNote('noDomain') });
     for (const domain of key.domains) {
-      const problem =
-        problemOf(deps, key, domain, by.atMs) || (hasFailed ? 'A private key was rejected.' : '');
+      const problem = problemOf(deps, key, domain, by.atMs) ?? (hasFailed ? keyNote('keyRejected') : null);
       const result = problem
-        ? ({ outcome: 'refused', note: problem } as const)
+        ? ({ outcome: 'refused', ...problem } as const)
         : await assign(deps, key, domain, by, isPreview);
       entries.push({ ...base, name: domain, ...result });
     }
@@ -97,18 +93,15 @@ export async function assignDomainKeys(
   return entries;
 }
 
-function problemOf(deps: ServiceDeps, key: DomainKey, domain: string, atMs: number): string {
-  if (key.isOwn)
-    return isOurDomain(deps, domain) ? '' : 'This is not one of your mail domains. Add it first.';
-  if (isOurDomain(deps, domain))
-    return 'This is one of your mail domains, so it needs the file that contains the private key.';
-  if (key.problem !== '') return key.problem;
-  if ((key.entry.about?.notAfterMs ?? Infinity) <= atMs)
-    return 'It has expired. Ask the partner for a new one.';
+function problemOf(deps: ServiceDeps, key: DomainKey, domain: string, atMs: number): Note | null {
+  if (key.isOwn) return isOurDomain(deps, domain) ? null : keyNote('foreignDomain');
+  if (isOurDomain(deps, domain)) return keyNote('ownDomain');
+  if (key.problem) return key.problem;
+  if ((key.entry.about?.notAfterMs ?? Infinity) <= atMs) return keyNote('expiredAskPartner');
   const fingerprint = fingerprintIn(key.entry.id ?? '');
   const certificate = deps.models.certificates.get(fingerprint);
   const states = [certificate?.status, certificate?.trust, deps.models.partnerKeys.get(fingerprint)?.status];
-  return states.includes('revoked') || states.includes('distrusted') ? 'It is revoked or distrusted.' : '';
+  return states.includes('revoked') || states.includes('distrusted') ? keyNote('revokedOrDistrusted') : null;
 }
 
 async function assign(
@@ -117,19 +110,17 @@ async function assign(
   domain: string,
   by: Actor,
   isPreview: boolean,
-): Promise<Pick<ImportEntry, 'outcome' | 'note'>> {
+): Promise<Pick<ImportEntry, 'outcome' | keyof Note>> {
   const id = entry.id ?? '';
-  const note = isOwn
-    ? 'It decrypts mail for every address in this domain.'
-    : "It is this partner's domain key.";
+  const note = isOwn ? keyNote('ownDomainKey') : keyNote('partnerDomainKey');
   if (deps.models.reach.of(domain).keys.some(({ key }) => key === id))
-    return { outcome: 'already-known', note };
-  if (isPreview) return { outcome: 'new', note };
+    return { outcome: 'already-known', ...note };
+  if (isPreview) return { outcome: 'new', ...note };
   try {
     await assignKey(deps, { id, to: domain, type: 'AssignKey' }, metaForStep(by, `assign|${id}|${domain}`));
-    return { outcome: 'imported', note };
+    return { outcome: 'imported', ...note };
   } catch (error) {
     if (!(error instanceof AdminRefusal)) throw error;
-    return { outcome: 'refused', note: error.message };
+    return { outcome: 'refused', ...errorNote(error) };
   }
 }

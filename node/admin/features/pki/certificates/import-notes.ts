@@ -1,51 +1,75 @@
-/** Texts shared by the import reports. */
+/** The notes of import reports. Their texts are in `locales/<language>/admin/key-notes.json`. */
+import { createFormatter, type Message, type Params } from '#domain/kernel/text/message.ts';
+import catalogue from '#locales/en/admin/key-notes.json' with { type: 'json' };
+import type { Cause } from '#node/admin/server/api/refusal-facts.ts';
+import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-capabilities.ts';
+
+export interface Note {
+  /** In English. */
+  readonly note: string;
+  readonly noteCode?: Message;
+}
+
+export const NO_NOTE: Note = { note: '' };
+
+const format = createFormatter(catalogue);
+
+export const keyNote = (code: keyof typeof catalogue.keyNote, params?: Params): Note => ({
+  note: format(`keyNote.${code}`, params),
+  noteCode: { code: `keyNote.${code}`, ...(params && { params }) },
+});
+
+export function errorNote(cause: Cause): Note {
+  const { message, messageCode } = quotedText(cause);
+  return { note: message, noteCode: messageCode };
+}
+
+export const namedNote = (name: string, { note, noteCode }: Note): Note => ({
+  note: format('keyNoteList.named', { name, note }),
+  noteCode: { code: 'keyNoteList.named', params: { name, note: noteCode ?? note } },
+});
+
+/** Joins the sentences with spaces, leaving out empty notes. */
+export function joinNotes(...notes: readonly Note[]): Note {
+  const [first = NO_NOTE, ...others] = notes.filter(({ note }) => note !== '');
+  if (others.length === 0) return first;
+  const rest = joinNotes(...others);
+  const params = { first: first.noteCode ?? first.note, rest: rest.noteCode ?? rest.note };
+  return {
+    note: format('keyNoteList.sequence', { first: first.note, rest: rest.note }),
+    noteCode: { code: 'keyNoteList.sequence', params },
+  };
+}
 
 /** The date in UTC, like all times on the command line. */
 export const formatDate = (ms: number): string => new Date(ms).toISOString().slice(0, 10);
 
 /** Describes the limitations of one of our OpenPGP keys, if any. */
-export function ownKeyNote({ sign, encrypt }: KeyAbilities): string {
-  if (!sign.can && !encrypt.can)
-    return `It is used only to decrypt messages. ${explainInability('sign', sign)}`;
-  if (!sign.can) return `It can decrypt but not sign. ${explainInability('sign', sign)}`;
-  if (!encrypt.can)
-    return `It can sign, but recipients cannot send encrypted replies. ${explainInability('encrypt', encrypt)}`;
-  return '';
+export function ownKeyNote({ sign, encrypt }: KeyAbilities): Note {
+  if (!sign.can)
+    return joinNotes(keyNote(encrypt.can ? 'cannotSign' : 'decryptsOnly'), explainInability('signing', sign));
+  if (!encrypt.can) return joinNotes(keyNote('cannotEncrypt'), explainInability('encryption', encrypt));
+  return NO_NOTE;
 }
 
 /** Describes the limitations of an external user's key, and what to do about them. */
-export function partnerKeyNote({ sign, encrypt }: KeyAbilities): string {
-  if (encrypt.can) return '';
-  const use = sign.can
-    ? 'It is used to verify signatures, but not for encryption.'
-    : 'It cannot be used for new mail.';
-  return `${use} ${explainInability('encrypt', encrypt)} Ask its owner for a newer one.`;
+export function partnerKeyNote({ sign, encrypt }: KeyAbilities): Note {
+  if (encrypt.can) return NO_NOTE;
+  const use = keyNote(sign.can ? 'verifies' : 'notForNewMail');
+  return joinNotes(use, explainInability('encryption', encrypt), keyNote('askOwner'));
 }
 
-function explainInability(usage: 'sign' | 'encrypt', ability: Ability): string {
-  const part = usage === 'sign' ? 'signatures' : 'encryption';
-  if (ability.can) return '';
+function explainInability(usage: 'signing' | 'encryption', ability: Ability): Note {
+  if (ability.can) return NO_NOTE;
   switch (ability.why) {
     case 'ended':
-      return `Its key for ${part} expired on ${formatDate(ability.atMs)}.`;
+      return keyNote(`${usage}Expired`, { day: formatDate(ability.atMs) });
     case 'weak':
-      return `Its key for ${part} uses ${ability.algorithm}, which is no longer used for new mail.`;
+      return keyNote(`${usage}Weak`, { algorithm: ability.algorithm });
     case 'elsewhere':
-      return `Its private key for ${part} is not in the file: it is on a smartcard or kept offline.`;
+      return keyNote(`${usage}Elsewhere`);
     case 'none':
-      return `It has no valid key for ${part}.`;
+      return keyNote(usage === 'signing' ? 'noSigningKey' : 'noEncryptionKey');
   }
 }
-
-/** For a CA certificate that looks like a user's. Many programs mark every self-signed certificate as a CA. */
-export const AUTHORITY_WITH_ADDRESS =
-  'It is marked as a CA certificate, so it is not used for encryption. If it belongs to a user, ask for a certificate without the CA flag.';
-
-/** For an external CA. Importing it does not make its certificates trusted. */
-export const UNTRUSTED_AUTHORITY =
-  'Certificates from this CA are not trusted until you trust it or a CA above it.';
-
-/** For an external certificate or key that contains no address. */
-export const NO_ADDRESS =
-  'It contains no email address, so it is not used yet. Assign it to the addresses or domains that it is for.';

@@ -7,7 +7,7 @@ import type { Ability, KeyAbilities } from '#node/formats/crypto/openpgp/key-cap
 import type { TransferableKey } from '#node/formats/crypto/openpgp/split-keys.ts';
 import type { GeneratedOpenPgpKey } from '#node/pki/keys/port.ts';
 import type { ImportEntry } from './certificates-types.ts';
-import { ownKeyNote } from './import-notes.ts';
+import { joinNotes, keyNote, type Note, namedNote, ownKeyNote } from './import-notes.ts';
 import { newSealTarget, notInMailDomains, recordOwnKey, type SealTarget } from './import-own-key.ts';
 import { refusedKey } from './import-smime-keys.ts';
 import { openPgpAbilities, openPgpKeys } from './lazy-openpgp.ts';
@@ -43,20 +43,17 @@ export async function importOwnOpenPgp(
   const { abilitiesOfOwnKey } = await openPgpAbilities();
   const key = await describeKey(made.publicKey, by.atMs);
   const name = key.userIds[0] ?? key.fingerprint;
-  const refused = (note: string) => ({ entry: refusedKey(name, note), people: [] });
+  const refused = (note: Note) => ({ entry: refusedKey(name, note), people: [] });
   const addresses = holders.length > 0 ? holders : key.addresses;
   if (addresses.length === 0) {
-    return refused(
-      "It contains no email address. Add a user ID with its owner's address and import it again.",
-    );
+    return refused(keyNote('noUserId'));
   }
   const internal = addresses.filter((address) => deps.models.people.domainOf(address) !== null);
   const externalAddresses = addresses.filter((address) => !internal.includes(address));
   if (internal.length === 0) return refused(notInMailDomains(externalAddresses));
   const abilities = await abilitiesOfOwnKey(made.publicKey, made.secretParts, by.atMs);
   const usage = usageOf(abilities);
-  if (usage === null)
-    return refused(`${ownKeyNote(abilities)} Import it from where its private keys are kept.`);
+  if (usage === null) return refused(joinNotes(ownKeyNote(abilities), keyNote('importFromSource')));
   const source = {
     technology: 'openpgp',
     usage,
@@ -67,7 +64,7 @@ export async function importOwnOpenPgp(
     seal: (destination: SealTarget) => deps.keys.importOpenPgp({ secretKey, passphrase, ...destination }),
   } as const;
   const users: string[] = [];
-  const notes: string[] = [];
+  const notes: Note[] = [];
   let isNew = false;
   for (const address of internal) {
     // Recipients would reject a signature by a key that does not contain the signer's address.
@@ -78,19 +75,18 @@ export async function importOwnOpenPgp(
       address,
       by,
     );
-    if (recorded.problem) notes.push(`${address}: ${recorded.problem}`);
+    if (recorded.problem) notes.push(namedNote(address, recorded.problem));
     else users.push(address);
     isNew ||= recorded.isNew;
   }
-  if (users.length === 0) return refused(notes.join(' '));
+  if (users.length === 0) return refused(joinNotes(...notes));
   notes.push(ownKeyNote(abilities));
-  if (externalAddresses.length > 0)
-    notes.push(`Not used for ${externalAddresses.join(', ')}: not in any of your mail domains.`);
+  if (externalAddresses.length > 0) notes.push(keyNote('notForAddresses', { addresses: externalAddresses }));
   const entry: ImportEntry = {
     what: 'private-key',
     name,
     outcome: isNew ? 'imported' : 'already-known',
-    note: notes.filter((note) => note !== '').join(' '),
+    ...joinNotes(...notes),
     id: `openpgp/${made.fingerprint}`,
   };
   return { entry, people: users };

@@ -23,6 +23,7 @@ import { refusal, type ServiceDeps } from '#node/admin/server/api/service-deps.t
 import { fingerprintsOf } from '#node/formats/crypto/openpgp/fingerprint.ts';
 import type { SecretEventRef } from '#node/pki/keys/port.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import { errorNote, keyNote, type Note } from './import-notes.ts';
 
 export interface SealTarget {
   readonly subject: string;
@@ -46,7 +47,7 @@ export interface OwnKeySource {
 interface RecordResult {
   readonly keyId: string | null;
   readonly isNew: boolean;
-  readonly problem: string | null;
+  readonly problem: Note | null;
 }
 
 export function newSealTarget(): SealTarget & { readonly keyId: string } {
@@ -75,9 +76,9 @@ export async function recordOwnKey(
   const active = known.find((key) => key.status === 'active');
   const addedScope = active ? addedSecrets(source, active.facts) : 'all';
   if (active && addedScope === 'none') return { keyId: active.facts.keyId, isNew: false, problem: null };
-  if (addedScope === 'some') return { keyId: null, isNew: false, problem: INCOMPLETE };
+  if (addedScope === 'some') return { keyId: null, isNew: false, problem: keyNote('incomplete') };
   if (!active && known.some((key) => key.status === 'revoked')) {
-    return { keyId: null, isNew: false, problem: refusal('revoked').message };
+    return { keyId: null, isNew: false, problem: errorNote(refusal('revoked')) };
   }
   const { keyId, ...destination } = newSealTarget();
   const { technology, usage, origin, fingerprint } = source;
@@ -105,9 +106,6 @@ export async function recordOwnKey(
   return { keyId, isNew: true, problem: null };
 }
 
-const INCOMPLETE =
-  'It has a new subkey, but lacks the private keys of some existing ones. Export the whole key (gpg --export-secret-keys).';
-
 /** What a file adds to a known OpenPGP key, whose owner may have added a subkey since. */
 function addedSecrets({ secretParts = [], usage }: OwnKeySource, known: KeyFacts): 'none' | 'some' | 'all' {
   if (secretParts.length === 0) return 'none';
@@ -118,7 +116,7 @@ function addedSecrets({ secretParts = [], usage }: OwnKeySource, known: KeyFacts
 }
 
 /** Enrols the address as a user if necessary. Returns null on success, otherwise the reason. */
-async function ensureUser(deps: ServiceDeps, address: string, by: Actor): Promise<string | null> {
+async function ensureUser(deps: ServiceDeps, address: string, by: Actor): Promise<Note | null> {
   const domain = deps.models.people.domainOf(address);
   if (!domain) return notInMailDomains([address]);
   const key = addressKey(address);
@@ -126,10 +124,10 @@ async function ensureUser(deps: ServiceDeps, address: string, by: Actor): Promis
   const command: PersonCommand = { type: 'EnrolPerson', address: key, name: '', language, at: by.atMs };
   const meta = metaForStep(by, `person|${key}`);
   const done = await execute(deps.ledger, personDecider, personStream(key), command, meta);
-  return done.kind === 'refused' ? refusal(done.refusal).message : null;
+  return done.kind === 'refused' ? errorNote(refusal(done.refusal)) : null;
 }
 
-export const notInMailDomains = (addresses: readonly string[]): string =>
+export const notInMailDomains = (addresses: readonly string[]): Note =>
   addresses.length === 1
-    ? `${addresses[0]} is not in any of your mail domains, so its private key cannot be used here.`
-    : `${addresses.join(', ')} are not in any of your mail domains, so their private key cannot be used here.`;
+    ? keyNote('addressOutside', { address: addresses })
+    : keyNote('addressesOutside', { addresses });

@@ -10,7 +10,15 @@ import type { OpenPgpKeyDescription } from '#node/formats/crypto/openpgp/public-
 import type { StandaloneRevocation } from '#node/formats/crypto/openpgp/standalone-revocations.ts';
 import { execute, metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-types.ts';
-import { NO_ADDRESS, partnerKeyNote } from './import-notes.ts';
+import {
+  errorNote,
+  joinNotes,
+  keyNote,
+  NO_NOTE,
+  type Note,
+  namedNote,
+  partnerKeyNote,
+} from './import-notes.ts';
 import { openPgpAbilities, openPgpKeys, openPgpMerging } from './lazy-openpgp.ts';
 
 /** `input` is one transferable public key or a revocation. */
@@ -23,7 +31,7 @@ export async function importPartnerKey(
   const key = await keyToImport(deps, input, by.atMs);
   if (!('fingerprint' in key)) return key;
   const base = entryOf(key);
-  if (isOurs(deps, key)) return { ...base, outcome: 'already-known', note: OWN_KEY_NOTE };
+  if (isOurs(deps, key)) return { ...base, outcome: 'already-known', ...keyNote('ownPublicKey') };
   const command = {
     type: 'ImportPartnerKey' as const,
     fingerprint: key.fingerprint,
@@ -36,20 +44,20 @@ export async function importPartnerKey(
   const stream = partnerKeyStream(key.fingerprint);
   const done = await execute(deps.ledger, partnerKeyDecider, stream, command, meta);
   if (done.kind === 'refused' && done.refusal === 'revoked' && key.status === 'revoked')
-    return { ...base, outcome: 'already-known', note: await noteOn(key, by.atMs) };
-  if (done.kind === 'refused') return { ...base, outcome: 'refused', note: refusal(done.refusal).message };
+    return { ...base, outcome: 'already-known', ...(await noteOn(key, by.atMs)) };
+  if (done.kind === 'refused') return { ...base, outcome: 'refused', ...errorNote(refusal(done.refusal)) };
   const { status } = done.state;
   if (status === 'untrusted' && key.status === 'valid') {
     // Importing a key that previously arrived by email trusts it.
     const trust = { type: 'TrustPartnerKey' as const, at: by.atMs };
     await execute(deps.ledger, partnerKeyDecider, stream, trust, metaForStep(meta, 'trust'));
-    return { ...base, outcome: 'imported', note: 'It was already known from a message and is now trusted.' };
+    return { ...base, outcome: 'imported', ...keyNote('knownFromMessage') };
   }
   if (done.events.length === 0) {
-    const note = status === 'distrusted' ? 'It is distrusted. Trust it to use it again.' : '';
-    return { ...base, outcome: 'already-known', note };
+    const note = status === 'distrusted' ? keyNote('distrusted') : NO_NOTE;
+    return { ...base, outcome: 'already-known', ...note };
   }
-  return { ...base, outcome: 'imported', note: await noteOn(key, by.atMs) };
+  return { ...base, outcome: 'imported', ...(await noteOn(key, by.atMs)) };
 }
 
 /** Describes a key without importing it. */
@@ -60,19 +68,17 @@ export async function previewPartnerKey(
 ): Promise<ImportEntry> {
   const key = await keyToImport(deps, input, atMs);
   if (!('fingerprint' in key)) return key;
-  if (isOurs(deps, key)) return { ...entryOf(key), outcome: 'already-known', note: OWN_KEY_NOTE };
+  if (isOurs(deps, key)) return { ...entryOf(key), outcome: 'already-known', ...keyNote('ownPublicKey') };
   const known = deps.models.partnerKeys.get(key.fingerprint);
   if (known && known.status !== 'revoked' && key.status === 'revoked')
     return {
       ...entryOf(key),
       outcome: 'new',
-      note: 'Its owner revoked it. Import this to stop using the key.',
+      ...joinNotes(keyNote('ownerRevoked'), keyNote('importRevocation')),
     };
   const outcome = known ? 'already-known' : 'new';
-  return { ...entryOf(key), outcome, note: await noteOn(key, atMs) };
+  return { ...entryOf(key), outcome, ...(await noteOn(key, atMs)) };
 }
-
-const OWN_KEY_NOTE = 'It is the public part of one of your own keys.';
 
 const isOurs = ({ models }: ServiceDeps, { fingerprint }: OpenPgpKeyDescription): boolean =>
   models.ownKeys.ofFingerprint(fingerprint) !== null;
@@ -99,15 +105,15 @@ async function revokedKey(
   atMs: number,
 ): Promise<OpenPgpKeyDescription | ImportEntry> {
   const { withRevocation } = await openPgpMerging();
-  let note = 'It applies to a key that is not among the keys of external users.';
+  let note = keyNote('unknownTarget');
   for (const { fingerprint, facts } of models.partnerKeys.all()) {
     if (keyIdOf(fingerprint) !== keyId) continue;
     const stored = fromBase64Url(facts.publicKey);
     const key = await describedKey((await withRevocation(stored, packet, atMs)) ?? stored, atMs);
     if ('fingerprint' in key && key.status === 'revoked') return key;
-    note = 'Its signature is not valid for the key that it names.';
+    note = keyNote('badSignature');
   }
-  return { what: 'openpgp-key', name: `Revocation of key ${keyId}`, outcome: 'refused', note, id: null };
+  return { what: 'openpgp-key', name: `Revocation of key ${keyId}`, outcome: 'refused', ...note, id: null };
 }
 
 /** Returns an error entry if the key is damaged. */
@@ -118,11 +124,13 @@ async function describedKey(
   const { importPublicKeys } = await openPgpKeys();
   const { keys, refused } = await importPublicKeys(publicKey, { atMs, selfSignaturesOnly: false });
   if (keys[0]) return keys[0];
-  const note = `damaged: ${refused[0]?.detail ?? 'it contains no key'}`;
-  return { what: 'unreadable', name: 'OpenPGP key', outcome: 'refused', note, id: null };
+  const note = refused[0]
+    ? errorNote(`damaged: ${refused[0].detail}`)
+    : namedNote('damaged', keyNote('noKey'));
+  return { what: 'unreadable', name: 'OpenPGP key', outcome: 'refused', ...note, id: null };
 }
 
-function entryOf(key: OpenPgpKeyDescription): Omit<ImportEntry, 'outcome' | 'note'> {
+function entryOf(key: OpenPgpKeyDescription): Omit<ImportEntry, 'outcome' | keyof Note> {
   const { fingerprint, addresses, createdAtMs, expiresAtMs } = key;
   return {
     what: 'openpgp-key',
@@ -133,9 +141,9 @@ function entryOf(key: OpenPgpKeyDescription): Omit<ImportEntry, 'outcome' | 'not
   };
 }
 
-async function noteOn(key: OpenPgpKeyDescription, atMs: number): Promise<string> {
-  if (key.status === 'revoked') return 'Its owner revoked it. It is stored but never used.';
+async function noteOn(key: OpenPgpKeyDescription, atMs: number): Promise<Note> {
+  if (key.status === 'revoked') return joinNotes(keyNote('ownerRevoked'), keyNote('storedOnly'));
   const { abilitiesOfKey } = await openPgpAbilities();
   const use = partnerKeyNote(await abilitiesOfKey(key.publicKey, atMs));
-  return use === '' && key.addresses.length === 0 ? NO_ADDRESS : use;
+  return use.note === '' && key.addresses.length === 0 ? keyNote('noAddress') : use;
 }

@@ -6,6 +6,7 @@ import type { X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import { metaForStep } from '#node/storage/ledger/execute.ts';
 import type { ImportEntry } from './certificates-types.ts';
+import { keyNote, type Note } from './import-notes.ts';
 import { isTrustedAuthority } from './known-certificates.ts';
 import { trustCertificate } from './trust-certificate.ts';
 
@@ -17,28 +18,24 @@ export async function trustRoot(
   by: Actor,
   isPreview: boolean,
 ): Promise<ImportEntry> {
-  const refused = (note: string): ImportEntry => ({ ...entry, outcome: 'refused', note });
+  const refused = (note: Note): ImportEntry => ({ ...entry, outcome: 'refused', ...note });
   if (entry.what !== 'authority' || entry.outcome === 'refused') return entry;
   const facts = factsOfCertificate(certificate, null);
   const known = deps.models.certificates.get(facts.sha256);
   const authority = known ?? ({ status: 'known', trust: 'by-path', origin: 'operator', facts } as const);
-  if (authority.status === 'revoked') return refused('It has been revoked, which cannot be undone.');
+  if (authority.status === 'revoked') return refused(keyNote('revoked'));
   const { distrustedKeys } = deps.models.publicRoots.store;
   if (authority.trust === 'distrusted' || distrustedKeys.includes(facts.publicKeySha256))
-    return refused('It is distrusted, and an import does not change that.');
-  if (!certificate.isSelfIssued)
-    return { ...entry, note: 'It is an intermediate CA, which is trusted only if its root CA is.' };
+    return refused(keyNote('staysDistrusted'));
+  if (!certificate.isSelfIssued) return { ...entry, ...keyNote('intermediate') };
   const name = facts.subject;
   if (isTrustedAuthority(deps.models, authority))
-    return { ...entry, name, outcome: 'already-known', note: 'It is already trusted.' };
-  if (by.atMs >= facts.notAfter) return refused('It has expired, so it is not trusted.');
+    return { ...entry, name, outcome: 'already-known', ...keyNote('alreadyTrusted') };
+  if (by.atMs >= facts.notAfter) return refused(keyNote('expiredRoot'));
   // `openssl req -x509` marks a user's certificate as a CA. Trusting it would let that user sign as anyone.
-  if (facts.addresses.length > 0 && !certificate.extensions.keyUsage)
-    return refused(
-      "It may be a user's certificate, so it is not trusted. If it is a CA, trust it individually.",
-    );
-  if (isPreview) return { ...entry, name, outcome: 'new', note: 'It will be trusted as a root CA.' };
-  if (!known) return refused('It could not be stored, so it is not trusted.');
+  if (facts.addresses.length > 0 && !certificate.extensions.keyUsage) return refused(keyNote('maybeUser'));
+  if (isPreview) return { ...entry, name, outcome: 'new', ...keyNote('willBeRoot') };
+  if (!known) return refused(keyNote('notStored'));
   await trustCertificate(deps, known, 'trusted', metaForStep(by, `trust|${facts.sha256}`));
-  return { ...entry, name, outcome: 'imported', note: 'It is trusted as a root CA.' };
+  return { ...entry, name, outcome: 'imported', ...keyNote('isRoot') };
 }

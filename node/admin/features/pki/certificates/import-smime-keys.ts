@@ -1,4 +1,5 @@
 /** Imports S/MIME private keys from PKCS#12 and PEM files, together with their certificates. */
+
 import { createHash } from 'node:crypto';
 import { addressKey } from '#domain/formats/address/address.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
@@ -7,7 +8,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import { readCertificate, type X509Certificate } from '#node/formats/crypto/x509/certificate.ts';
 import { factsOfCertificate } from '#node/formats/crypto/x509/certificate-facts.ts';
 import type { ImportEntry } from './certificates-types.ts';
-import { formatDate } from './import-notes.ts';
+import { errorNote, formatDate, joinNotes, keyNote, type Note, namedNote } from './import-notes.ts';
 import { newSealTarget, notInMailDomains, type OwnKeySource, recordOwnKey } from './import-own-key.ts';
 
 /** A decrypted private key. Its certificates identify the owner. */
@@ -33,7 +34,7 @@ export async function openPkcs12(
   const refused: ImportEntry[] = [];
   for (const [keyIndex, { friendlyName, publicKey, problem }] of listing.keys.entries()) {
     const name = friendlyName || `private key ${keyIndex + 1}`;
-    if (!publicKey) refused.push(refusedKey(name, `It cannot be used: ${problem}.`));
+    if (!publicKey) refused.push(refusedKey(name, joinNotes(keyNote('unusable'), errorNote(`${problem}.`))));
     else {
       const seal: OwnKeySource['seal'] = (destination) =>
         keys.importPkcs12({ p12, password, keyIndex, ...destination });
@@ -86,63 +87,55 @@ export async function importSmimeKey(
     .map(({ facts }) => readCertificate(fromBase64Url(facts.der)));
   const matching = [...certificates, ...known].filter((c) => c.publicKeySha256 === publicKeySha256);
   const facts = matching.map((certificate) => factsOfCertificate(certificate, null));
-  const rejected = (label: string, note: string): ImportedSmimeKey => ({
+  const rejected = (label: string, note: Note): ImportedSmimeKey => ({
     entry: refusedKey(label, note),
     publicKeySha256,
     keyId: null,
     people: [],
   });
   if (facts.length === 0) {
-    return rejected(name, 'Its certificate is unknown. Import the certificate first, then this key again.');
+    return rejected(name, keyNote('certificateFirst'));
   }
   const named = [...new Map(facts.flatMap((f) => f.addresses).map((a) => [addressKey(a), a])).values()];
   const addresses = holders.length > 0 ? holders : named;
-  if (addresses.length === 0)
-    return rejected(name, 'No certificate with an email address matches the private key.');
+  if (addresses.length === 0) return rejected(name, keyNote('noCertificate'));
   const internal = addresses.filter((address) => deps.models.people.domainOf(address) !== null);
   const externalAddresses = addresses.filter((address) => !internal.includes(address));
   if (internal.length === 0) return rejected(addresses.join(', '), notInMailDomains(externalAddresses));
   const usages = new Set(facts.flatMap((f) => f.usages));
   const usage = usages.has('sign') ? (usages.has('encrypt') ? 'both' : 'sign') : 'encrypt';
   const people: string[] = [];
-  const notes: string[] = [];
+  const notes: Note[] = [];
   let keyId: string | null = null;
   let isNew = false;
   for (const address of internal) {
     const recorded = await recordOwnKey(deps, { ...source, technology: 'smime', usage }, address, by);
-    if (recorded.problem) notes.push(`${address}: ${recorded.problem}`);
+    if (recorded.problem) notes.push(namedNote(address, recorded.problem));
     else people.push(address);
     keyId ??= recorded.keyId;
     isNew ||= recorded.isNew;
   }
-  if (people.length === 0) return rejected(internal.join(', '), notes.join(' '));
+  if (people.length === 0) return rejected(internal.join(', '), joinNotes(...notes));
   const expiresAtMs = Math.max(...facts.map((f) => f.notAfter));
-  if (expiresAtMs < by.atMs)
-    notes.push(
-      `Its certificate expired on ${formatDate(expiresAtMs)}. It is used only to decrypt old messages.`,
-    );
+  if (expiresAtMs < by.atMs) notes.push(keyNote('certificateExpired', { day: formatDate(expiresAtMs) }));
   else if (usage === 'sign') {
-    notes.push(
-      'It is used only for signing. Encrypted replies need a separate encryption key: import that too if you have not already.',
-    );
-  } else if (usage === 'encrypt')
-    notes.push('It is used only for decryption; another certificate is used for signing.');
-  if (externalAddresses.length > 0)
-    notes.push(`Not used for ${externalAddresses.join(', ')}: not in any of your mail domains.`);
+    notes.push(keyNote('signsOnly'));
+  } else if (usage === 'encrypt') notes.push(keyNote('otherSigns'));
+  if (externalAddresses.length > 0) notes.push(keyNote('notForAddresses', { addresses: externalAddresses }));
   const entry: ImportEntry = {
     what: 'private-key',
     name: people.join(', '),
     outcome: isNew ? 'imported' : 'already-known',
-    note: notes.join(' '),
+    ...joinNotes(...notes),
     id: null,
   };
   return { entry, publicKeySha256, keyId, people };
 }
 
-export const refusedKey = (name: string, note: string): ImportEntry => ({
+export const refusedKey = (name: string, note: Note): ImportEntry => ({
   what: 'private-key',
   name,
   outcome: 'refused',
-  note,
+  ...note,
   id: null,
 });

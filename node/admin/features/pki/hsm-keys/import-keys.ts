@@ -5,9 +5,11 @@
  * replacement token. Events stay in the log, so a copy is erased by deleting the data key that seals it. A user's
  * generated keys may share a data key, and are then erased together or not at all.
  */
+
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { KEY_STORE_STREAM, keyStoreDecider } from '#domain/cluster/master-key-store.ts';
 import { fromBase64Url } from '#domain/kernel/canonical-json.ts';
+import type { Message } from '#domain/kernel/text/message.ts';
 import { ROOT_AUTHORITY_ID } from '#domain/pki/certificates/authority.ts';
 import {
   hasSealedCopy,
@@ -18,6 +20,7 @@ import {
   keyStream,
 } from '#domain/pki/keys/key-record.ts';
 import { HSM_KEY_KINDS, kindOfKey } from '#domain/pki/keys/key-storage-policy.ts';
+import { errorNote, keyNote, type Note } from '#node/admin/features/pki/certificates/import-notes.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
 import type { GatewayName } from '#node/admin/server/api/other-gateways.ts';
@@ -35,6 +38,8 @@ export interface HsmImportRow {
   readonly usage: KeyUsage;
   /** Why the key is skipped or has failed. Null if it can be processed, or has been. */
   readonly problem: string | null;
+  /** The problem as a message code. */
+  readonly problemCode?: Message;
   /** The key is left out by design, which is not a failure. `problem` says why. */
   readonly isExempt?: true;
 }
@@ -46,9 +51,16 @@ const GROUPS: readonly string[] = [...HSM_KEY_KINDS, 'imported', 'all'];
 export const ownerName = ({ owner }: KeyFacts): string =>
   owner.kind === 'person' ? owner.address : owner.id;
 
-function rowOf({ facts }: OwnKey, problem: string | null): HsmImportRow {
+function rowOf({ facts }: OwnKey, problem: Note | null): HsmImportRow {
   const { keyId, technology, usage } = facts;
-  return { keyId, owner: ownerName(facts), technology, usage, problem };
+  return {
+    keyId,
+    owner: ownerName(facts),
+    technology,
+    usage,
+    problem: problem?.note ?? null,
+    ...(problem?.noteCode && { problemCode: problem.noteCode }),
+  };
 }
 
 const isNamed = (facts: KeyFacts, term: string): boolean =>
@@ -103,22 +115,22 @@ export async function planImport(
     if (facts.resident || isSuperseded(key) || isOffline(models, facts)) continue;
     const isSpared = isRoot(facts) && !terms.some((term) => isNamed(facts, term.toLowerCase()));
     const problem = isSpared
-      ? `the root key is better kept offline; to import it, select ${ROOT_AUTHORITY_ID} by name`
+      ? keyNote('rootOffline', { name: ROOT_AUTHORITY_ID })
       : await unsuitability(facts, lacks);
     rows.push({ ...rowOf(key, problem), ...(isSpared && { isExempt: true }) });
   }
   return rows;
 }
 
-async function unsuitability(facts: KeyFacts, lacks: HsmStatus['lacks']): Promise<string | null> {
+async function unsuitability(facts: KeyFacts, lacks: HsmStatus['lacks']): Promise<Note | null> {
   const decrypts = facts.usage === 'encrypt' || facts.usage === 'both';
   for (const publicKey of await publicKeysOf(facts)) {
     const type = publicKey && hsmKeyType(publicKey);
-    if (!type) return 'this type of key cannot be stored in a token';
+    if (!type) return keyNote('unsupportedType');
     const missing = lacks.find(
       ({ use }) => use === SIGNING_USES[type] || (decrypts && use === DECRYPTION_USES[type]),
     );
-    if (missing) return `the token lacks ${missing.mechanism}`;
+    if (missing) return keyNote('missingMechanism', { mechanism: missing.mechanism });
   }
   return null;
 }
@@ -147,16 +159,16 @@ export async function importKeys(
   return rows;
 }
 
-async function importKey(deps: ServiceDeps, key: OwnKey, by: Actor): Promise<string | null> {
+async function importKey(deps: ServiceDeps, key: OwnKey, by: Actor): Promise<Note | null> {
   const { keyId } = key.facts;
-  if (isSuperseded(key)) return 'the key has just been renewed: repeat the import';
+  if (isSuperseded(key)) return keyNote('justRenewed');
   willRecord(deps, 'KeyMovedToHsm');
   const copy = await deps.keys.copyToHsm({ keyId }).catch((error: Error) => error);
   if (copy instanceof Error) {
-    if (errorCode(copy) === 'no-such-key') return 'the private key is offline or has been erased';
+    if (errorCode(copy) === 'no-such-key') return keyNote('keyUnavailable');
     if (errorCode(copy) === 'unavailable')
       throw new AdminRefusal('unavailable', 'hsm.importStopped', { detail: copy.message });
-    return errorCode(copy) === 'wrong-key-type' ? copy.message : throwRefusal(copy);
+    return errorCode(copy) === 'wrong-key-type' ? errorNote(copy) : throwRefusal(copy);
   }
   await perform(
     deps,
@@ -191,7 +203,7 @@ interface DataKey {
   readonly sealed: readonly OwnKey[];
   /** The HSM keys that replace them. */
   readonly inHsm: readonly OwnKey[];
-  readonly problem: string | null;
+  readonly problem: Note | null;
 }
 
 export interface ErasureRequest {
@@ -229,9 +241,8 @@ async function dataKeysOf(
     const staying = sealed.flatMap((key) => inSoftware.get(identityOf(key)) ?? [])[0];
     const lacking = required.find(({ node }) => inHsm.some(({ facts }) => !facts.resident?.[node]));
     const problem = staying
-      ? `it can be erased only together with key ${staying.facts.keyId}, which is not in an HSM`
-      : lacking &&
-        `the token of ${lacking.name || 'this gateway'} lacks it, or a key that shares its data key`;
+      ? keyNote('erasedTogether', { id: staying.facts.keyId })
+      : lacking && (lacking.name ? keyNote('missingThere', { name: lacking.name }) : keyNote('missingHere'));
     return { subject, sealed, inHsm, problem: problem ?? null };
   });
 }
@@ -258,13 +269,13 @@ export async function eraseCopies(
     results.push({ ...dataKey, problem: dataKey.problem ?? (await erase(deps, dataKey, by)) });
   const rows = new Map(rowsOfKeys(results).map((row) => [row.keyId, row]));
   return selected.map(
-    (key) => rows.get(key.facts.keyId) ?? rowOf(key, key.facts.resident ? null : 'it is not in an HSM'),
+    (key) => rows.get(key.facts.keyId) ?? rowOf(key, key.facts.resident ? null : keyNote('notInHsm')),
   );
 }
 
 /** One row for each key. A renewed OpenPGP key can have copies under several data keys. */
 function rowsOfKeys(dataKeys: readonly DataKey[]): HsmImportRow[] {
-  const problems = new Map<OwnKey, string | null>();
+  const problems = new Map<OwnKey, Note | null>();
   for (const { inHsm, problem } of dataKeys)
     for (const key of inHsm) problems.set(key, problems.get(key) ?? problem);
   return [...problems].map(([key, problem]) => rowOf(key, problem));
@@ -274,12 +285,12 @@ async function erase(
   deps: ServiceDeps,
   { subject, sealed, inHsm }: DataKey,
   by: Actor,
-): Promise<string | null> {
+): Promise<Note | null> {
   for (const { facts } of inHsm) {
     const { kind } = await deps.keys.testHsmKey({ keyId: facts.keyId }).catch((error: Error) => {
       throw new AdminRefusal('unavailable', 'hsm.erasureStopped', { detail: error.message });
     });
-    if (kind !== 'proved') return `key ${facts.keyId} does not work in this gateway's token`;
+    if (kind !== 'proved') return keyNote('notWorking', { id: facts.keyId });
   }
   const keyIds = sealed.map(({ facts }) => facts.keyId);
   // Erase first, so that the log never reports an erasure that was interrupted.

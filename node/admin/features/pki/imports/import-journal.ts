@@ -84,7 +84,7 @@ export function openJournal(
       // Retry rejected files, since the password may be correct now. Opening a nested ZIP then shifts the indexes.
       return entries?.every((entry) => entry.outcome !== 'refused' && entry.file === name) ? entries : null;
     },
-    add: (at, entries) => append({ at, entries }),
+    add: (at, entries) => append({ at, entries: entries.map(({ noteCode: _code, ...entry }) => entry) }),
     remove: () => rmSync(path, { force: true }),
   };
 }

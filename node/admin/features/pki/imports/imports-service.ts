@@ -3,6 +3,7 @@
  *
  * After a restart, uploading the same file again resumes the import (import-journal.ts).
  */
+
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import { Lock } from '#domain/kernel/lock.ts';
@@ -12,8 +13,10 @@ import {
   importFile,
   previewFile,
 } from '#node/admin/features/pki/certificates/certificate-import.ts';
+import { errorNote } from '#node/admin/features/pki/certificates/import-notes.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
+import type { Cause } from '#node/admin/server/api/refusal-facts.ts';
 import { awaitReadModels, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
 import { domainTable, matchDomains, passwordTable } from './file-table.ts';
 import { interruptedImports, openJournal } from './import-journal.ts';
@@ -237,12 +240,12 @@ const single = (name: string, bytes: Buffer): ZipFile =>
     ? { name, bytes: null, problem: 'it is a 7z archive: extract it, or choose the ZIP format in 7-Zip' }
     : { name, bytes, problem: '' };
 
-const refused = (file: string, note: string): JobEntry => ({
+const refused = (file: string, cause: Cause): JobEntry => ({
   file,
   what: 'unreadable',
   name: file,
   outcome: 'refused',
-  note,
+  ...errorNote(cause),
   id: null,
 });
 
@@ -267,7 +270,7 @@ async function importOne(
       return entries.map((entry) => ({ file: name, ...entry }));
     } catch (error) {
       if (!(error instanceof AdminRefusal)) throw error;
-      if (error.code !== 'wrong-password') return [refused(name, error.message)];
+      if (error.code !== 'wrong-password') return [refused(name, error)];
       why ||= error.message; // Keep the first error: the last attempt has no password and would report that instead.
     }
   }

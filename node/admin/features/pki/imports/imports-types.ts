@@ -10,7 +10,8 @@ export const IMPORT_CONTENTS = ['keys', 'domain-keys', 'trusted-cas', 'pdf-passw
 export type ImportContent = (typeof IMPORT_CONTENTS)[number];
 
 /** The result for one entry of one file. */
-export interface JobEntry extends Pick<ImportEntry, 'name' | 'outcome' | 'note' | 'id' | 'about'> {
+export interface JobEntry
+  extends Pick<ImportEntry, 'name' | 'outcome' | 'note' | 'noteCode' | 'id' | 'about'> {
   readonly file: string;
   readonly what: ImportEntry['what'] | 'pdf-password';
 }
