@@ -19,8 +19,8 @@ import {
   UsageError,
   type Values,
 } from '../core/command.ts';
-import { mutate } from '../core/handlers.ts';
-import { align, formatDate, printable, table } from '../core/output.ts';
+import { listRows, mutate } from '../core/handlers.ts';
+import { align, formatDate, printable } from '../core/output.ts';
 import { defined, list, oneOf, onOff, out, passwordFile, unchecked, yesNo } from '../core/values.ts';
 
 type Server = Output<'cloud.list'>[number];
@@ -93,22 +93,18 @@ export const commands: Commands = {
   'cloud list': command({
     summary: 'List cloud mail servers and their setup progress',
     supportsAt: true,
-    async run({ api, print }) {
-      const rows = await api.cloud.list.query();
-      print(
-        rows,
-        rows.length === 0
-          ? 'No cloud mail servers are configured. See: sealgate cloud add'
-          : table(rows, {
-              name: (r) => r.name,
-              kind: (r) => r.settings.kind,
-              domains: (r) => r.settings.domains.join(' '),
-              'certificate expires': (r) => formatDate(r.certificate?.notAfterMs),
-              'tests passed': (r) => Object.keys(r.passed).join(' ') || '-',
-              'return route': (r) => (r.returns ? 'on' : 'off'),
-            }),
-      );
-    },
+    run: listRows(
+      (api) => api.cloud.list.query(),
+      {
+        name: (r) => r.name,
+        kind: (r) => r.settings.kind,
+        domains: (r) => r.settings.domains.join(' '),
+        'certificate expires': (r) => formatDate(r.certificate?.notAfterMs),
+        'tests passed': (r) => Object.keys(r.passed).join(' ') || '-',
+        'return route': (r) => (r.returns ? 'on' : 'off'),
+      },
+      'No cloud mail servers are configured. See: sealgate cloud add',
+    ),
   }),
 
   'cloud add': command({

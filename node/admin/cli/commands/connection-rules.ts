@@ -14,6 +14,7 @@ import {
   required,
   UsageError,
 } from '../core/command.ts';
+import { listRows } from '../core/handlers.ts';
 import { formatProblem, formatTime, plural, printable, singleLines, table } from '../core/output.ts';
 import { decimal, defined, orNull, unchecked, valueType } from '../core/values.ts';
 
@@ -159,21 +160,16 @@ export const commands: Commands = {
 
   'connection-rules rejected': command({
     summary: 'List recently rejected connections, commands and messages',
-    async run({ api, print }) {
-      const rows = await api.door.refused.query(); // legacy name
-      print(
-        rows,
-        table(rows, {
-          time: (r) => formatTime(r.atMs),
-          client: (r) => r.peer,
-          listener: (r) => r.listener,
-          'sender or command': (r) => r.sender,
-          recipient: (r) => r.recipient,
-          reply: (r) => r.reply,
-          rule: (r) => r.rule,
-        }),
-      );
-    },
+    // legacy name
+    run: listRows((api) => api.door.refused.query(), {
+      time: (r) => formatTime(r.atMs),
+      client: (r) => r.peer,
+      listener: (r) => r.listener,
+      'sender or command': (r) => r.sender,
+      recipient: (r) => r.recipient,
+      reply: (r) => r.reply,
+      rule: (r) => r.rule,
+    }),
   }),
 
   'connection-rules limits': command({

@@ -6,7 +6,7 @@ import { isWebmailOnly } from '#node/platform/config/webmail-only.ts';
 import { readConfigText } from '#node/platform/config/written-text.ts';
 import { alertLines } from '../core/alert-lines.ts';
 import { arg, type Commands, command, flag, option, optionalReason, UsageError } from '../core/command.ts';
-import { mutate } from '../core/handlers.ts';
+import { listRows, mutate } from '../core/handlers.ts';
 import { formatTime, indent, printable, table } from '../core/output.ts';
 import { base64File, defined, unchecked } from '../core/values.ts';
 import { formatLimit } from './connection-rules.ts';
@@ -53,21 +53,17 @@ export const commands: Commands = {
   'alerts list': command({
     summary: 'List the alerts this gateway has raised, newest first',
     details: '`sealgate status` shows the active ones.',
-    async run({ api, print }) {
-      const alerts = await api.alarms.history.query();
-      print(
-        alerts,
-        alerts.length === 0
-          ? 'No alerts have been raised.'
-          : table(alerts, {
-              'since (UTC)': (a) => formatTime(a.sinceMs),
-              ended: (a) => formatTime(a.endedAtMs),
-              severity: (a) => a.severity,
-              alert: (a) => a.code,
-              '': (a) => a.sentence,
-            }),
-      );
-    },
+    run: listRows(
+      (api) => api.alarms.history.query(),
+      {
+        'since (UTC)': (a) => formatTime(a.sinceMs),
+        ended: (a) => formatTime(a.endedAtMs),
+        severity: (a) => a.severity,
+        alert: (a) => a.code,
+        '': (a) => a.sentence,
+      },
+      'No alerts have been raised.',
+    ),
   }),
 
   'alerts channels': command({
