@@ -73,14 +73,14 @@ export function callHandlers<Port = never>(handlers: Handlers<NoInfer<Port>>): C
   return withOverrides<Port>(rejectUnknownMethod, handlers);
 }
 
-/** Handles some methods itself, and passes the others to `call`. */
+/** Handles some methods itself, and passes the others to `call`. If a handler throws, the call rejects. */
 export function withOverrides<Port>(
   call: Call<Port>,
   overrides: Partial<Handlers<NoInfer<Port>>>,
 ): Call<Port> {
-  return (method, request) => {
+  return async (method, request) => {
     const handler = findHandler<(request: unknown) => never>(overrides, method);
-    return handler ? Promise.resolve(handler(request)) : call(method, request);
+    return handler ? handler(request) : call(method, request);
   };
 }
 

@@ -129,6 +129,12 @@ describe('handlers', () => {
     assert.deepEqual([await call('count', null), await call('greet', { name: 'Ada' })], [2, 'Hello, Ada']);
   });
 
+  it('that throw make the call reject', async () => {
+    const call = callHandlers<Greeter>({ ...greeter, count: () => assert.fail('cannot count') });
+    const result = call('count', null);
+    await assert.rejects(result, /cannot count/);
+  });
+
   it('with schemas serve only those methods, and only valid requests', async () => {
     const greet = z.strictObject({ name: z.string().max(3), title: z.string().optional() });
     const calls = validatedCalls<Pick<Greeter, 'greet'>>({ greet }, greeter);
