@@ -1,3 +1,5 @@
+/** Adds up the counts of all gateways, and determines what is missing from them. */
+
 import { CLUSTER_STREAM, clusterDecider } from '#domain/cluster/cluster.ts';
 import type { ClusterEvent } from '#domain/cluster/cluster-messages.ts';
 import { decodeEvent } from '#domain/kernel/decider.ts';
