@@ -110,3 +110,14 @@ it('reloads if an upgrade has removed a file, but only once', async () => {
   await settled(page);
   assert.equal(await page.evaluate('window.isOldRelease'), true);
 });
+
+it('loads the texts of errors with the first one, and shows it in German', async () => {
+  await setLanguage('de');
+  const { files } = await fetchedBy(() => page.goto(`${stage.web.url}/password`));
+  assert.doesNotMatch(files, /de-errors/);
+  await page.locator('input[autocomplete=current-password]').fill('not the password');
+  for (const input of await page.locator('input[autocomplete=new-password]').all())
+    await input.fill('four quite unrelated words');
+  await page.keyboard.press('Enter');
+  await page.getByRole('alert').getByText('Das aktuelle Passwort ist falsch.').waitFor();
+});
