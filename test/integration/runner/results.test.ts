@@ -43,6 +43,10 @@ describe('the test runner', () => {
     assert.deepEqual(run([`${PASSES} it.todo('later');`]).result, [0, '1 passed, 0 failed']);
   });
 
+  it('refuses to resume without a clean git checkout', () => {
+    assert.deepEqual(run([PASSES], '--resume').result, [1, '']);
+  });
+
   it('runs tests by name, and fails if none matches', () => {
     assert.deepEqual(run([PASSES, FAILS], '--test-name-pattern=passes').result, [0, '1 passed, 0 failed']);
     assert.deepEqual(run([PASSES, FAILS], '--test-name-pattern=other').result, [1, '0 passed, 0 failed']);

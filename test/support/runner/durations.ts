@@ -1,7 +1,7 @@
 /** How long each test process takes. The figures are committed, so that every machine orders and shards alike. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 
-const DURATIONS_FILE = 'test/durations.tsv';
+const DURATIONS_FILE = new URL('../../durations.tsv', import.meta.url);
 
 /** Assumed for a file that has not been timed yet. Too high is harmless: the file merely starts early. */
 const DEFAULT_SECONDS = 30;

@@ -2,7 +2,7 @@
 import { type ParseArgsOptionsConfig, parseArgs } from 'node:util';
 import { readDurations, splitByDuration } from './durations.ts';
 import type { PackageName } from './packages.ts';
-import { ciPaths, SUITES, suiteOf, testFiles } from './suites.ts';
+import { ciFiles, SUITES, suiteOf, testFiles } from './suites.ts';
 
 export const USAGE = `Usage: npm test -- [OPTION…] [PATH…]
 
@@ -74,7 +74,7 @@ export function select(args: string[]): Selection {
   function defaultPaths(): string[] {
     if (options.check || options.help || mode === 'save-durations') return [];
     if (suite) return [`test/${suite}/`];
-    if (options.ci) return ciPaths();
+    if (options.ci) return ciFiles();
     return options.all ? ['test/'] : ['test/unit/', 'test/smoke/'];
   }
   const paths = positionals.length > 0 ? positionals : defaultPaths();
@@ -92,6 +92,7 @@ export function select(args: string[]): Selection {
     resumes: options.resume ?? false,
     withChecks: options.check ?? !(isPartial || suite || options.ci),
     packages: [...new Set(files.map(suiteOf))].flatMap(({ packages }) => packages),
-    installsPackages: SUITES.some(({ folder }) => paths.some((path) => folder.startsWith(path))),
+    installsPackages:
+      options.ci ?? SUITES.some(({ folder }) => paths.some((path) => folder.startsWith(path))),
   };
 }

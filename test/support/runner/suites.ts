@@ -140,10 +140,12 @@ export function testFiles(paths: readonly string[]): string[] {
 }
 
 /** What CI runs after `npm test`. */
-export function ciPaths(): string[] {
-  return readFileSync('.ci/tests', 'utf8')
+export function ciFiles(): string[] {
+  const lines = readFileSync('.ci/tests', 'utf8')
     .split('\n')
     .filter((line) => line !== '' && !line.startsWith('#'));
+  const excluded = testFiles(lines.filter((line) => line.startsWith('!')).map((line) => line.slice(1)));
+  return testFiles(lines.filter((line) => !line.startsWith('!'))).filter((file) => !excluded.includes(file));
 }
 
 /** The tests of a story build on each other, so they run in the order of the file. */

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { PROCESS_NAMES } from '#node/host/supervisor/process-table.ts';
-import { ciPaths, testFiles } from '../../support/runner/suites.ts';
+import { ciFiles, testFiles } from '../../support/runner/suites.ts';
 
 function rowsOf(file: string, columns: number): string[][] {
   const rows = readFileSync(file, 'utf8')
@@ -28,7 +28,7 @@ describe('docs/reference/features.tsv', () => {
   });
 
   it('has a test that CI runs in every area', () => {
-    const inCi = new Set(testFiles(['test/unit/', 'test/smoke/', ...ciPaths()]));
+    const inCi = new Set(testFiles(['test/unit/', 'test/smoke/', ...ciFiles()]));
     const areas = Map.groupBy(rowsOf('docs/reference/features.tsv', 5), ([id = '']) => id.charAt(0));
     const untested = [...areas].filter(([, rows]) => !rows.some(([, , , test = '']) => inCi.has(test)));
     assert.deepEqual(
