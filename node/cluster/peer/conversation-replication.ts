@@ -147,7 +147,7 @@ export function replicateConversations({
   }
 
   async function fetchListing(node: string): Promise<Listing> {
-    const request = { method: 'GET', path: '/conversations', timeoutMs: TIMEOUT_MS };
+    const request = { method: 'GET', path: '/conversations', timeoutMs: TIMEOUT_MS } as const;
     const { status, body } = await client.request(node, request);
     if (status === 404) return UNSUPPORTED;
     if (status >= 300) throw new Error(`status ${status}`);

@@ -1,6 +1,9 @@
 /** The routes through which gateways join the cluster, or return to it from an older generation. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
+import type { ReadmitResponse } from '#node/cluster/membership/generation/adopt-generation.ts';
+import type { GenerationResponse } from '#node/cluster/membership/generation/newer-generation.ts';
 import {
   JOIN_BODY_BYTES_MAX,
   type JoinRefusal,
@@ -29,7 +32,7 @@ export function generationRoutes(cluster: Pick<ClusterClient, 'view' | 'readmit'
       async handle({ query }) {
         const { generation, self, former } = await cluster.view();
         const removed = former.some(({ node }) => node === query.get('about'));
-        return jsonReply({ generation, node: self, removed });
+        return jsonReply({ generation, node: self, removed } satisfies GenerationResponse);
       },
     },
     {
@@ -42,7 +45,7 @@ export function generationRoutes(cluster: Pick<ClusterClient, 'view' | 'readmit'
         if (readmission.kind === 'refused') return jsonReply(readmission, 503);
         const { onChain } = readmission;
         log.info({ member: from, onChain }, 'a member was readmitted to this generation');
-        return jsonReply({ answer: readmission.answer, onChain });
+        return jsonReply({ answer: readmission.answer, onChain } satisfies ReadmitResponse);
       },
     },
   ];

@@ -55,7 +55,7 @@ export function gatewayProbes(
 
   async function probe(node: string): Promise<Probe> {
     const sentMs = performance.now();
-    const request = { method: 'GET', path: '/probe', timeoutMs: TIMEOUT_MS };
+    const request = { method: 'GET', path: '/probe', timeoutMs: TIMEOUT_MS } as const;
     const response = await client.request(node, request).catch(() => null);
     const theirMs = Date.parse(response?.headers.date ?? '') + HALF_SECOND_MS;
     const tookMs = performance.now() - sentMs;

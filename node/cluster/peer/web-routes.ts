@@ -76,6 +76,6 @@ export function requestTrace(
   client: Pick<PeerClient, 'request'>,
   { node, question: query, withinMs = PEER_QUERY_TIMEOUT_MS }: Request<OthersPort['trace']>,
 ): Promise<string | null> {
-  const path = `/trace?q=${encodeURIComponent(query)}`;
+  const path = `/trace?q=${encodeURIComponent(query)}` as const;
   return queryText(client, node, { method: 'GET', path, timeoutMs: withinMs });
 }

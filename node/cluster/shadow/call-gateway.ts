@@ -2,31 +2,52 @@
  * JSON calls to another gateway about copies. The response is validated, and any failure yields null. A 409 means that
  * our spool was taken over, and is reported to `onDeposed`.
  */
-import type { z } from 'zod';
-import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
-import { claimedResponseSchema, IDS_MAX } from './shadow-protocol.ts';
+import type { PeerClient, PeerRequestOptions } from '#node/cluster/peer/link/peer-client.ts';
+import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
+import {
+  claimedResponseSchema,
+  IDS_MAX,
+  SHADOW_RESPONSES,
+  type ShadowPort,
+  type ShadowQuery,
+} from './shadow-protocol.ts';
 import { QUERY_TIMEOUT_MS } from './timing.ts';
 
-export async function callGateway<T>(
+/** The path segment that some methods take after their name. */
+type Segment<Name> = Name extends 'held' ? 'all' : Name extends 'grant' ? number : never;
+
+interface CallOptions<Name> {
+  readonly segment?: Segment<Name>;
+  readonly onDeposed?: (epoch: number, owner: string) => void;
+}
+
+export function shadowRequest<Name extends Method<ShadowPort>>(
+  method: Name,
+  request: Request<ShadowPort[Name]>,
+  segment?: Segment<Name>,
+): PeerRequestOptions {
+  return {
+    method: 'POST',
+    path: segment === undefined ? `/shadow/${method}` : `/shadow/${method}/${segment}`,
+    body: Buffer.from(JSON.stringify(request)),
+    timeoutMs: QUERY_TIMEOUT_MS,
+  };
+}
+
+export async function callGateway<Name extends ShadowQuery>(
   client: Pick<PeerClient, 'request'>,
   node: string,
-  operation: string,
-  body: object,
-  response: z.ZodType<T>,
-  onDeposed: (epoch: number, owner: string) => void = () => {},
-): Promise<T | null> {
+  method: Name,
+  request: Request<ShadowPort[Name]>,
+  { segment, onDeposed }: CallOptions<Name> = {},
+): Promise<Result<ShadowPort[Name]> | null> {
   try {
-    const { status, body: bytes } = await client.request(node, {
-      method: 'POST',
-      path: `/shadow/${operation}`,
-      body: Buffer.from(JSON.stringify(body)),
-      timeoutMs: QUERY_TIMEOUT_MS,
-    });
+    const { status, body: bytes } = await client.request(node, shadowRequest(method, request, segment));
     if (status !== 200 && status !== 409) return null;
     const value: unknown = JSON.parse(bytes.toString('utf8'));
-    if (status === 200) return response.safeParse(value).data ?? null;
+    if (status === 200) return SHADOW_RESPONSES[method].safeParse(value).data ?? null;
     const claimed = claimedResponseSchema.safeParse(value);
-    if (claimed.success) onDeposed(claimed.data.epoch, claimed.data.owner);
+    if (claimed.success) onDeposed?.(claimed.data.epoch, claimed.data.owner);
     return null;
   } catch {
     return null;

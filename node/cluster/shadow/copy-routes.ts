@@ -6,7 +6,7 @@
  * The requester is identified by its certificate and can access only its own copies. A request under an outdated epoch
  * is rejected with 409, naming the gateway that took over.
  */
-import type { Readable } from 'node:stream';
+
 import type { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import {
@@ -16,30 +16,25 @@ import {
   type PeerRoute,
   wholeBody,
 } from '#node/cluster/peer/link/peer-route.ts';
+import { findHandler, type Method, type Request, type Result } from '#node/platform/ipc/port.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 import type { Adoption } from './adoption.ts';
 import { type CopyBody, CopyError, type CopyStore } from './copy-store.ts';
 import type { OwnerNotes } from './owner-notes.ts';
 import type { TakeoverPromises } from './promises.ts';
 import {
-  adoptedSchema,
+  type AdoptedResponse,
   BODY_BYTES_MAX,
   COPIES_BYTES_MAX,
   COPIES_HEADER,
   COPIES_MAX,
-  discardSchema,
   EPOCH_HEADER,
-  grantSchema,
-  heldSchema,
-  notClaimedSchema,
   OWNED_HEADER,
-  progressBodySchema,
+  SHADOW_REQUESTS,
+  type ShadowPort,
   SIZE_HEADER,
   STATUSES_HEADER,
   STILL_HERE,
-  takenOverSchema,
-  takeSchema,
-  unclaimedSchema,
 } from './shadow-protocol.ts';
 import type { StandbyTakeover } from './standby-takeover.ts';
 import type { Takeover } from './takeover.ts';
@@ -60,7 +55,26 @@ export interface CopyRoutesPorts {
   readonly onRestored: () => void;
 }
 
-const NO_CONTENT: PeerReply = { status: 204 };
+/** A handler returns this for a 503. */
+const UNAVAILABLE = Symbol('unavailable');
+
+type Response<Name extends Method<ShadowPort>> = Result<ShadowPort[Name]> | typeof UNAVAILABLE;
+
+type ShadowHandlers = {
+  readonly [Name in Method<ShadowPort>]: (
+    query: Request<ShadowPort[Name]>,
+    request: PeerRequest,
+  ) => Promise<Response<Name>>;
+};
+
+/** The methods that are rejected under an outdated epoch. */
+const FENCED_METHODS: ReadonlySet<string> = new Set<Method<ShadowPort>>([
+  'discard',
+  'progress',
+  'held',
+  'not-claimed',
+  'take',
+]);
 
 export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
   const { store, notesOf, takeover, promises, adoption } = ports;
@@ -127,8 +141,8 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
    */
   async function adoptedOf(
     owner: string,
-    { since, epoch, ids }: z.infer<typeof adoptedSchema>,
-  ): Promise<PeerReply> {
+    { since, epoch, ids }: Request<ShadowPort['adopted']>,
+  ): Promise<AdoptedResponse> {
     const notes = notesOf(owner);
     returnEpochs.set(owner, epoch);
     const held = new Set<string>();
@@ -139,18 +153,18 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     const byNode = Map.groupBy(adopted, (id) => notes.adopterOf(id) ?? '');
     byNode.delete(ports.self());
     const granted = [...byNode].map(([node, theirs]) => ({ node, ids: theirs }));
-    return jsonReply({ ids: adopted, claimants: notes.claimantsSince(since), granted });
+    return { ids: adopted, claimants: notes.claimantsSince(since), granted };
   }
 
   /** Responds with 503 unless this gateway currently decides about these messages. */
   async function grantTo(
     holder: string,
-    { of, epoch, ids }: z.infer<typeof grantSchema>,
+    { of, epoch, ids }: Request<ShadowPort['grant']>,
     copyEpoch: number,
-  ): Promise<PeerReply> {
+  ): Promise<Response<'grant'>> {
     const state = takeover.stateOf(of);
     const isMine = state !== null && state.owner === ports.self() && state.epoch === epoch;
-    if (!isMine || (returnEpochs.get(of) ?? 0) > epoch) return { status: 503 };
+    if (!isMine || (returnEpochs.get(of) ?? 0) > epoch) return UNAVAILABLE;
     const notes = notesOf(of);
     const held = new Set<string>();
     for (const one of store.epochsOf(of)) for (const id of one.ids) held.add(id);
@@ -159,19 +173,23 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     );
     await notes.noteAdopted(granted, epoch, holder, copyEpoch);
     const given = new Set(granted);
-    return jsonReply({ granted, taken: ids.filter((id) => !given.has(id)) });
+    return { granted, taken: ids.filter((id) => !given.has(id)) };
   }
 
   /** Responds with 503 until the takeover has processed all local copies of these messages. */
-  async function takenOver({ of, since, ids }: z.infer<typeof takenOverSchema>): Promise<PeerReply> {
+  async function takenOver({
+    of,
+    since,
+    ids,
+  }: Request<ShadowPort['taken-over']>): Promise<Response<'taken-over'>> {
     const isHeld = (id: string): boolean => store.epochsOf(of).some((one) => one.ids.has(id));
-    if (ids.some(isHeld)) return { status: 503 };
+    if (ids.some(isHeld)) return UNAVAILABLE;
     // The gateway that first took a message over may since have been removed, along with its notes.
     const notes = notesOf(of);
     const taken = ids.filter(
       (id) => notes.adopterOf(id, since) !== null || notes.unclaimed.has(id) || ports.owns(id),
     );
-    return jsonReply({ taken });
+    return { taken };
   }
 
   /**
@@ -187,75 +205,58 @@ export function copyRoutes(ports: CopyRoutesPorts): PeerRoute[] {
     }
   }
 
-  /** Like `withJsonBody`, but rejects a request under an outdated epoch. */
-  function fromOwner<T extends { readonly epoch: number }>(
-    request: PeerRequest,
-    schema: z.ZodType<T>,
-    handle: (query: T) => Promise<PeerReply>,
-  ): Promise<PeerReply> {
-    const handleIfCurrent = async (query: T) => refusal(request.from, query.epoch) ?? handle(query);
-    return withJsonBody(request, schema, handleIfCurrent);
-  }
-
-  const POSTS: Record<string, (request: PeerRequest) => Promise<PeerReply>> = {
-    copies: putAll,
-    discard: (request) =>
-      fromOwner(request, discardSchema, async ({ ids }) => {
-        const notes = notesOf(request.from);
-        // A discard issued before a takeover may arrive after it. Messages adopted here no longer belong to the owner.
-        const theirs = ids.filter((id) => notes.adopterOf(id) !== ports.self());
-        await store.discard(request.from, theirs);
-        notes.forgetProgress(theirs);
-        return NO_CONTENT;
-      }),
-    progress: (request) =>
-      fromOwner(request, progressBodySchema, async ({ progress }) => {
-        await notesOf(request.from).addProgress(progress);
-        return NO_CONTENT;
-      }),
-    held: (request) =>
-      fromOwner(request, heldSchema, async ({ epoch }) => {
-        if (request.path[1] === 'all') {
-          ports.onRestored();
-          return jsonReply({ ids: store.epochsOf(request.from).flatMap(({ ids }) => [...ids]) });
-        }
-        await discardObsoleteCopies(request.from, epoch);
-        const held = store.epochsOf(request.from).find((one) => one.epoch === epoch);
-        return jsonReply({ ids: [...(held?.ids ?? [])] });
-      }),
-    'not-claimed': (request) =>
-      fromOwner(request, notClaimedSchema, async ({ forMs }) => {
-        if (takeover.isClaiming(request.from)) return jsonReply({ promised: false });
-        promises.give(request.from, forMs);
-        return jsonReply({ promised: true });
-      }),
-    adopted: (request) => withJsonBody(request, adoptedSchema, (query) => adoptedOf(request.from, query)),
-    grant: (request) =>
-      withJsonBody(request, grantSchema, (query) =>
-        grantTo(request.from, query, Number(request.path[1]) || -1),
-      ),
-    'taken-over': (request) => withJsonBody(request, takenOverSchema, takenOver),
-    unclaimed: (request) =>
-      withJsonBody(request, unclaimedSchema, async (query) =>
-        jsonReply(await ports.standby.respond(request.from, query)),
-      ),
-    take: (request) =>
-      fromOwner(request, takeSchema, async ({ ids }) =>
-        jsonReply({ taken: await adoption.take(request.from, ids) }),
-      ),
+  const handlers: ShadowHandlers = {
+    async discard({ ids }, { from }) {
+      const notes = notesOf(from);
+      // A discard issued before a takeover may arrive after it. Messages adopted here no longer belong to the owner.
+      const theirs = ids.filter((id) => notes.adopterOf(id) !== ports.self());
+      await store.discard(from, theirs);
+      notes.forgetProgress(theirs);
+    },
+    async progress({ progress }, { from }) {
+      await notesOf(from).addProgress(progress);
+    },
+    async held({ epoch }, { from, path }) {
+      if (path[1] === 'all') {
+        ports.onRestored();
+        return { ids: store.epochsOf(from).flatMap(({ ids }) => [...ids]) };
+      }
+      await discardObsoleteCopies(from, epoch);
+      const held = store.epochsOf(from).find((copies) => copies.epoch === epoch);
+      return { ids: [...(held?.ids ?? [])] };
+    },
+    async 'not-claimed'({ forMs }, { from }) {
+      if (takeover.isClaiming(from)) return { promised: false };
+      promises.give(from, forMs);
+      return { promised: true };
+    },
+    adopted: (query, { from }) => adoptedOf(from, query),
+    grant: (query, { from, path }) => grantTo(from, query, Number(path[1]) || -1),
+    'taken-over': takenOver,
+    take: async ({ ids }, { from }) => ({ taken: await adoption.take(from, ids) }),
+    unclaimed: (query, { from }) => ports.standby.respond(from, query),
   };
+
+  async function post(request: PeerRequest): Promise<PeerReply> {
+    const [method = ''] = request.path;
+    if (method === 'copies') return putAll(request);
+    const schema = findHandler<z.ZodType<{ epoch: number }>>(SHADOW_REQUESTS, method);
+    const handle = findHandler<(query: unknown, request: PeerRequest) => Promise<unknown>>(handlers, method);
+    if (!schema || !handle) return { status: 404 };
+    const bytes = await wholeBody(request.body, BODY_BYTES_MAX);
+    if (bytes === null) return { status: 413 };
+    const query = schema.safeParse(parseJsonOrNull(bytes.toString('utf8')));
+    if (!query.success) return { status: 400 };
+    const refused = FENCED_METHODS.has(method) ? refusal(request.from, query.data.epoch) : null;
+    if (refused !== null) return refused;
+    const result = await handle(query.data, request);
+    if (result === UNAVAILABLE) return { status: 503 };
+    return result === undefined ? { status: 204 } : jsonReply(result);
+  }
 
   return [
     { method: 'PUT', prefix: 'shadow', handle: put },
-    {
-      method: 'POST',
-      prefix: 'shadow',
-      handle: async (request) => {
-        const [operation = ''] = request.path;
-        const post = Object.hasOwn(POSTS, operation) ? POSTS[operation] : undefined;
-        return post ? post(request) : { status: 404 };
-      },
-    },
+    { method: 'POST', prefix: 'shadow', handle: post },
   ];
 }
 
@@ -275,15 +276,4 @@ function copiesIn({ headers }: PeerRequest): { id: string; start: number; end: n
     start += Number(size);
   }
   return copies.length <= COPIES_MAX && start <= COPIES_BYTES_MAX ? copies : null;
-}
-
-async function withJsonBody<T>(
-  { body }: { body: Readable },
-  schema: z.ZodType<T>,
-  handle: (request: T) => Promise<PeerReply>,
-): Promise<PeerReply> {
-  const bytes = await wholeBody(body, BODY_BYTES_MAX);
-  if (bytes === null) return { status: 413 };
-  const request = schema.safeParse(parseJsonOrNull(bytes.toString('utf8')));
-  return request.success ? handle(request.data) : { status: 400 };
 }

@@ -29,7 +29,7 @@ export function holderReachability(ports: {
   let probing = false;
 
   async function probe(nodes: readonly string[]): Promise<void> {
-    const query = { method: 'GET', path: '/generation', timeoutMs: PROBE_TIMEOUT_MS };
+    const query = { method: 'GET', path: '/generation', timeoutMs: PROBE_TIMEOUT_MS } as const;
     const responses = nodes.map(async (node) => {
       const { status } = await ports.client.request(node, query);
       if (status !== 200) throw new Error(`status ${status}`);

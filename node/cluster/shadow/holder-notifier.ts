@@ -7,9 +7,11 @@
  * Failed notifications are retried for a while. After that, the comparison that runs every minute catches them
  * (reconcile.ts).
  */
-import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+
+import type { PeerClient, PeerRequestOptions } from '#node/cluster/peer/link/peer-client.ts';
+import { shadowRequest } from './call-gateway.ts';
 import { claimedResponseSchema, IDS_MAX, type Progress } from './shadow-protocol.ts';
-import { QUERY_TIMEOUT_MS, RETRY_MS } from './timing.ts';
+import { RETRY_MS } from './timing.ts';
 
 const PENDING_MAX = 100_000; // Limit per unresponsive holder. Any more are left to the comparison.
 const BATCH_CHARS_MAX = 512 * 1024; // Outcomes and notices make progress large, and a slow link must not time out.
@@ -93,7 +95,7 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
 
   async function sendDiscards(node: string, { discards }: PendingUpdates): Promise<boolean> {
     const ids = [...discards].slice(0, IDS_MAX);
-    if (!(await post(node, 'discard', { ids }))) return false;
+    if (!(await post(node, (epoch) => shadowRequest('discard', { epoch, ids })))) return false;
     for (const id of ids) discards.delete(id);
     return true;
   }
@@ -106,22 +108,18 @@ export function holderNotifier(ports: HolderNotifierPorts): HolderNotifier {
       if (batch.length === IDS_MAX || (batch.length > 0 && chars > BATCH_CHARS_MAX)) break;
       batch.push(next);
     }
-    if (!(await post(node, 'progress', { progress: batch }))) return false;
+    const request = (epoch: number) => shadowRequest('progress', { epoch, progress: batch });
+    if (!(await post(node, request))) return false;
     for (const one of batch) if (progress.get(one.spoolId) === one) progress.delete(one.spoolId);
     return true;
   }
 
   /** Returns true if the holder accepted the request or never will. */
-  async function post(node: string, operation: 'discard' | 'progress', body: object): Promise<boolean> {
+  async function post(node: string, request: (epoch: number) => PeerRequestOptions): Promise<boolean> {
     const epoch = ports.epoch();
     if (epoch === null) return false;
     try {
-      const response = await ports.client.request(node, {
-        method: 'POST',
-        path: `/shadow/${operation}`,
-        body: Buffer.from(JSON.stringify({ epoch, ...body })),
-        timeoutMs: QUERY_TIMEOUT_MS,
-      });
+      const response = await ports.client.request(node, request(epoch));
       if (response.status !== 409) return response.status === 204 || response.status === 413;
       const state = claimedResponseSchema.safeParse(JSON.parse(response.body.toString('utf8')));
       if (state.success) ports.onDeposed(state.data.epoch, state.data.owner);

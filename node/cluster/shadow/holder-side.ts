@@ -9,7 +9,6 @@ import { operatorActions } from './operator-actions.ts';
 import { OwnerNotes } from './owner-notes.ts';
 import { takeoverPromises } from './promises.ts';
 import type { SidePorts } from './shadow-ports.ts';
-import { grantResponseSchema } from './shadow-protocol.ts';
 import { StandbyTakeover, type StandbyTakeoverPorts } from './standby-takeover.ts';
 import { Takeover } from './takeover.ts';
 
@@ -49,10 +48,9 @@ export function holderSide(
     store,
     notesOf,
     async requestGrant(claimant, owner, epoch, ids, copyEpoch) {
-      const operation = `grant/${copyEpoch}`;
       const chunks = await callInBatches(ids, async (chunk) => {
         const query = { of: owner, epoch, ids: chunk };
-        const response = await callGateway(client, claimant, operation, query, grantResponseSchema);
+        const response = await callGateway(client, claimant, 'grant', query, { segment: copyEpoch });
         return response && [response];
       });
       return (

@@ -2,13 +2,12 @@
 
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { dropQueueCommand } from '#node/storage/queue/queue-command.ts';
 import { queueIdOfFile } from '#node/storage/queue/queue-header.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
-import { callGateway, callInBatches } from './call-gateway.ts';
+import { callGateway, callInBatches, shadowRequest } from './call-gateway.ts';
 import { type CopyMaker, copyMaker } from './copy-maker.ts';
 import { Drain } from './drain.ts';
 import { type FencePublisher, fencePublisher } from './fence-file.ts';
@@ -25,18 +24,15 @@ import { Reconcile } from './reconcile.ts';
 import { RestoredSpool } from './restored-spool.ts';
 import type { SidePorts } from './shadow-ports.ts';
 import {
-  adoptedResponseSchema,
-  heldResponseSchema,
+  type AdoptedResponse,
   type MessageState,
-  notClaimedResponseSchema,
-  takeResponseSchema,
+  SHADOW_RESPONSES,
   type UnclaimedRequest,
   type UnclaimedResponse,
-  unclaimedResponseSchema,
 } from './shadow-protocol.ts';
 import { writeSpoolPolicy } from './spool-policy.ts';
 import { StandbyCheck } from './standby-check.ts';
-import { FENCE_MARGIN_MS, QUERY_TIMEOUT_MS } from './timing.ts';
+import { FENCE_MARGIN_MS } from './timing.ts';
 import { messageStates, partsOnHold } from './waiting-messages.ts';
 
 export interface OwnerSide {
@@ -69,12 +65,11 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
   const registry = new MessageRegistry(nowNs);
   const epoch = (): number | null => ownSpool.epoch();
   const onDeposed = (currentEpoch: number, owner: string): void => ownSpool.onDeposed(currentEpoch, owner);
-  /** A call that the holder rejects if our spool was taken over. */
-  const callAsOwner = <T>(node: string, operation: string, body: object, response: z.ZodType<T>) =>
-    callGateway(client, node, operation, body, response, onDeposed);
   const requestTake = async (holder: string, ids: readonly string[]): Promise<readonly string[] | null> => {
-    if (epoch() === null) return null;
-    return (await callAsOwner(holder, 'take', { epoch: epoch(), ids }, takeResponseSchema))?.taken ?? null;
+    const currentEpoch = epoch();
+    if (currentEpoch === null) return null;
+    const response = await callGateway(client, holder, 'take', { epoch: currentEpoch, ids }, { onDeposed });
+    return response?.taken ?? null;
   };
   const notifier = holderNotifier({ client, epoch, onDeposed });
   const mayHold = (node: string): boolean => ownSpool.mayHold(node) && restored.isSettled(node);
@@ -90,7 +85,7 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
     const notify = async (ids: readonly string[]): Promise<boolean> =>
       (await queryAdopted(ports, node, 0, currentEpoch, ids)) !== null;
     if (!(await grants.notify(node, notify)) || epoch() !== currentEpoch) return null;
-    const response = await callAsOwner(node, 'held', { epoch: currentEpoch }, heldResponseSchema);
+    const response = await callGateway(client, node, 'held', { epoch: currentEpoch }, { onDeposed });
     return epoch() === currentEpoch ? (response?.ids ?? null) : null;
   };
   const kept = retainedOriginals(layout, log);
@@ -154,7 +149,7 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
     save: (state) => writeOwnState(statePath, state),
     publishFence: fence.publish,
     requestPromise: async (node, epoch, forMs) =>
-      (await callAsOwner(node, 'not-claimed', { epoch, forMs }, notClaimedResponseSchema))?.promised ?? null,
+      (await callGateway(client, node, 'not-claimed', { epoch, forMs }, { onDeposed }))?.promised ?? null,
     async queryAdopted(node, since, epoch, ids) {
       const response = await queryAdopted(ports, node, since, epoch, ids);
       if (response !== null) grants.note(response.granted);
@@ -196,8 +191,10 @@ export function ownerSide(ports: SidePorts, holderCallbacks: HolderCallbacks): O
     view,
     log,
     async queryHeld(node) {
-      if (epoch() === null || !standbyCheck.isClear(node)) return null;
-      return (await callAsOwner(node, 'held/all', { epoch: epoch() }, heldResponseSchema))?.ids ?? null;
+      const currentEpoch = epoch();
+      if (currentEpoch === null || !standbyCheck.isClear(node)) return null;
+      const options = { segment: 'all', onDeposed } as const;
+      return (await callGateway(client, node, 'held', { epoch: currentEpoch }, options))?.ids ?? null;
     },
     requestTake: (node, ids) => callInBatches(ids, (chunk) => requestTake(node, chunk)),
     onSettled: () => reconcile.compareSoon(),
@@ -226,13 +223,10 @@ async function queryUnclaimed(
   node: string,
   request: UnclaimedRequest,
 ): Promise<UnclaimedResponse | null> {
-  const body = Buffer.from(JSON.stringify(request));
-  const response = await client
-    .request(node, { method: 'POST', path: '/shadow/unclaimed', body, timeoutMs: QUERY_TIMEOUT_MS })
-    .catch(() => null);
+  const response = await client.request(node, shadowRequest('unclaimed', request)).catch(() => null);
   if (response?.status === 404) return { afterMs: null, round: '', isReady: true, messages: [] };
   if (response?.status !== 200) return null;
-  return unclaimedResponseSchema.safeParse(parseJsonOrNull(response.body.toString('utf8'))).data ?? null;
+  return SHADOW_RESPONSES.unclaimed.safeParse(parseJsonOrNull(response.body.toString('utf8'))).data ?? null;
 }
 
 /** Returns null until every other gateway has responded. */
@@ -249,7 +243,7 @@ async function queryTakenOver(
     others.map(({ node }) =>
       callInBatches(ids, async (chunk) => {
         const query = { of, since, ids: chunk };
-        return (await callGateway(client, node, 'taken-over', query, takeResponseSchema))?.taken ?? null;
+        return (await callGateway(client, node, 'taken-over', query))?.taken ?? null;
       }),
     ),
   );
@@ -263,10 +257,10 @@ async function queryAdopted(
   since: number,
   epoch: number,
   ids: readonly string[],
-): Promise<z.infer<typeof adoptedResponseSchema> | null> {
+): Promise<AdoptedResponse | null> {
   const responses = await callInBatches(ids, async (chunk) => {
     const query = { since, epoch, ids: chunk };
-    const response = await callGateway(client, node, 'adopted', query, adoptedResponseSchema);
+    const response = await callGateway(client, node, 'adopted', query);
     return response && [response];
   });
   if (responses === null) return null;

@@ -25,7 +25,10 @@
  * claiming it; 507 if there is no space; STILL_HERE if the holder has this message in its own spool. Older gateways
  * return STILL_HERE for any message they once had.
  */
+
 import { z } from 'zod';
+import type { Method, Result } from '#node/platform/ipc/port.ts';
+import type { RequestSchemas } from '#node/platform/ipc/validated-calls.ts';
 import { isSpoolId } from '#node/storage/spool/spool-id.ts';
 
 export const EPOCH_HEADER = 'x-sealgate-epoch';
@@ -59,16 +62,8 @@ export const progressSchema = z.strictObject({
 });
 export type Progress = z.infer<typeof progressSchema>;
 
-export const discardSchema = z.strictObject({ epoch, ids });
-export const progressBodySchema = z.strictObject({ epoch, progress: z.array(progressSchema).max(IDS_MAX) });
-export const heldSchema = z.strictObject({ epoch });
-export const notClaimedSchema = z.strictObject({ epoch, forMs: z.number().int().positive().max(60_000) });
 const node = z.string().regex(/^[a-z0-9-]{1,80}$/);
-export const adoptedSchema = z.strictObject({ since: epoch, epoch, ids });
-export const grantSchema = z.strictObject({ of: node, epoch, ids });
-export const takenOverSchema = z.strictObject({ of: node, since: epoch, ids });
-export const takeSchema = z.strictObject({ epoch, ids });
-export const unclaimedSchema = z.object({
+const unclaimedSchema = z.object({
   epoch,
   /** The holder's epoch, as far as the owner knows. */
   yourEpoch: epoch,
@@ -83,7 +78,7 @@ const messageStateSchema = z.union([
   z.object({ pending: z.array(z.string()), onHold: z.array(z.string()) }),
 ]);
 export type MessageState = z.infer<typeof messageStateSchema>;
-export const unclaimedResponseSchema = z.object({
+const unclaimedResponseSchema = z.object({
   /** It adopts nothing more for this long. Null: it never does. */
   afterMs: z.number().int().positive().nullable(),
   round: z.string(),
@@ -96,8 +91,6 @@ export const unclaimedResponseSchema = z.object({
 });
 export type UnclaimedResponse = z.infer<typeof unclaimedResponseSchema>;
 
-export const heldResponseSchema = z.object({ ids: z.array(spoolId) });
-export const notClaimedResponseSchema = z.object({ promised: z.boolean() });
 /** Messages that now belong to `node`. */
 export const grantedSchema = z.object({ node, ids: z.array(spoolId) });
 export type Granted = z.infer<typeof grantedSchema>;
@@ -105,11 +98,50 @@ export type Granted = z.infer<typeof grantedSchema>;
  * `claimants` had the spool before the responding gateway and may have adopted more. `granted` lists those of `ids`
  * that went to other holders; older gateways omit it.
  */
-export const adoptedResponseSchema = z.object({
+const adoptedResponseSchema = z.object({
   ids: z.array(spoolId),
   claimants: z.array(node),
   granted: z.array(grantedSchema).default([]),
 });
-export const takeResponseSchema = z.object({ taken: z.array(spoolId) });
-export const grantResponseSchema = z.object({ granted: z.array(spoolId), taken: z.array(spoolId) });
+export type AdoptedResponse = z.infer<typeof adoptedResponseSchema>;
 export const claimedResponseSchema = z.object({ epoch, owner: z.string() });
+
+type Ids = readonly string[];
+
+/** The requests with a JSON body, described at the top of this file. Those without a result get a 204. */
+export interface ShadowPort {
+  discard(request: { epoch: number; ids: Ids }): void;
+  progress(request: { epoch: number; progress: readonly Progress[] }): void;
+  held(request: { epoch: number }): { ids: string[] };
+  'not-claimed'(request: { epoch: number; forMs: number }): { promised: boolean };
+  adopted(request: { since: number; epoch: number; ids: Ids }): AdoptedResponse;
+  grant(request: { of: string; epoch: number; ids: Ids }): { granted: string[]; taken: string[] };
+  'taken-over'(request: { of: string; since: number; ids: Ids }): { taken: Ids };
+  take(request: { epoch: number; ids: Ids }): { taken: Ids };
+  unclaimed(request: UnclaimedRequest): UnclaimedResponse;
+}
+
+export const SHADOW_REQUESTS: RequestSchemas<ShadowPort> = {
+  discard: z.strictObject({ epoch, ids }),
+  progress: z.strictObject({ epoch, progress: z.array(progressSchema).max(IDS_MAX) }),
+  held: z.strictObject({ epoch }),
+  'not-claimed': z.strictObject({ epoch, forMs: z.number().int().positive().max(60_000) }),
+  adopted: z.strictObject({ since: epoch, epoch, ids }),
+  grant: z.strictObject({ of: node, epoch, ids }),
+  'taken-over': z.strictObject({ of: node, since: epoch, ids }),
+  take: z.strictObject({ epoch, ids }),
+  unclaimed: unclaimedSchema,
+};
+
+/** The methods that have a result. */
+export type ShadowQuery = Exclude<Method<ShadowPort>, 'discard' | 'progress'>;
+
+export const SHADOW_RESPONSES: { readonly [Name in ShadowQuery]: z.ZodType<Result<ShadowPort[Name]>> } = {
+  held: z.object({ ids: z.array(spoolId) }),
+  'not-claimed': z.object({ promised: z.boolean() }),
+  adopted: adoptedResponseSchema,
+  grant: z.object({ granted: z.array(spoolId), taken: z.array(spoolId) }),
+  'taken-over': z.object({ taken: z.array(spoolId) }),
+  take: z.object({ taken: z.array(spoolId) }),
+  unclaimed: unclaimedResponseSchema,
+};

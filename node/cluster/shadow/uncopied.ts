@@ -34,6 +34,6 @@ export function uncopiedRoute(ports: {
 
 /** Null when the gateway does not respond, or runs an earlier release. */
 export function fetchUncopied(client: Pick<PeerClient, 'request'>, node: string): Promise<Uncopied | null> {
-  const request = { method: 'GET', path: '/uncopied', timeoutMs: UNCOPIED_TIMEOUT_MS };
+  const request = { method: 'GET', path: '/uncopied', timeoutMs: UNCOPIED_TIMEOUT_MS } as const;
   return queryJson(client, node, request, uncopiedSchema);
 }

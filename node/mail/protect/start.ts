@@ -29,8 +29,7 @@ import { expiryNoticesJob } from '#node/mail/protect/notices/expiry-notices.ts';
 import { openOutbox } from '#node/mail/protect/outbox/outbox.ts';
 import { pdfPasswordHandler } from '#node/mail/protect/pdf/pdf-passwords.ts';
 import { pendingPasswordsJob } from '#node/mail/protect/pdf/pending-passwords.ts';
-import type { KeyUpdateJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
-import type { CallMain, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { CallMain } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import type { PipelineResult } from '#node/mail/protect/pipeline/pipeline.ts';
 import { LOOKUP_PENDING } from '#node/mail/protect/pipeline/plan/pending-lookups.ts';
 import { startPortalBackend } from '#node/mail/protect/portal-backend/start-backend.ts';
@@ -90,10 +89,9 @@ import { followLog } from './offline/start-offline.ts';
 import { watchGateways } from './offline/watch-gateways.ts';
 import type { Fact } from './outbox/outbox.ts';
 import type { PipelineSettings, SpooledJob } from './pipeline/contracts/ports.ts';
-import type { ArchiveJob, ArchiveResult } from './pipeline/later/archived-message.ts';
+import { protectPool } from './protect-pool.ts';
 import { previewGate } from './quarantine/preview-gate.ts';
-import { type OutlineJob, serveQuarantine } from './quarantine/quarantine-server.ts';
-import type { PreviewJob } from './quarantine/read-preview.ts';
+import { serveQuarantine } from './quarantine/quarantine-server.ts';
 import { applyReleaseRequest, availableMethods, releaseJob } from './quarantine/release-watcher.ts';
 import { servePolicyLease } from './receive-config/policy-lease.ts';
 import { receiveConfigJob } from './receive-config/publish-config.ts';
@@ -114,7 +112,6 @@ import { spoolCommands } from './spool/spool-commands.ts';
 import { openSystemQueue } from './spool/system-queue.ts';
 import { tlsFallbackJob } from './spool/tls-fallback.ts';
 import { recalledWhileWaiting, recallHandler } from './webmail/sender-requests.ts';
-import { workerPool } from './workers/worker-pool.ts';
 
 type Deps = Awaited<ReturnType<typeof connect>>;
 
@@ -141,7 +138,7 @@ export const start: StartProcess = async (context) => {
   const commands = spoolCommands({ ...deps, ...pipeline, reasons: deps.state.reasons, isPaused });
   const quarantineServer = await serveQuarantine(
     layout,
-    (job) => pool.run(job, 'alone'),
+    pool,
     previewGate(ledger, deps.nowMs),
     { ...commands, ...pipeline.archive.calls },
     log,
@@ -365,7 +362,6 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
   const records = shutdown.add(keepRecords(settings, layout, log));
   const finisher = shutdown.add(messageFinisher(layout, shutdown.add(fileRecycler(layout.spoolSpare)), log));
   const workerOptions = {
-    entry: new URL('./worker.ts', import.meta.url),
     memoryMb: settings.protect.workerMemoryMb,
     timeoutMs: settings.protect.mailTimeoutMs,
     workerData: {
@@ -387,7 +383,7 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
     } satisfies PipelineSettings,
     answer: handleRequest,
   };
-  const pool = workerPool<SpooledJob | KeyUpdateJob | OutlineJob | PreviewJob, PipelineResult, MainPort>({
+  const pool = protectPool({
     ...workerOptions,
     workers: settings.protect.workers,
     perWorkerMax: 8, // Enough to keep both cores busy while others wait for fsync and signatures.
@@ -403,9 +399,7 @@ function startPipeline(deps: Deps, handleRequest: CallMain) {
     },
   });
   const archive = shutdown.add(
-    archiveCalls(() =>
-      workerPool<ArchiveJob, ArchiveResult, MainPort>({ ...workerOptions, workers: 1, perWorkerMax: 1 }),
-    ),
+    archiveCalls(() => protectPool({ ...workerOptions, workers: 1, perWorkerMax: 1 })),
   );
   shutdown.add(pool);
   /** How often recipients have been quarantined for something that may already be there. */

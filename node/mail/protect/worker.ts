@@ -12,17 +12,16 @@ import { makePdf } from '#node/formats/pdf/make-pdf.ts';
 import { mailPrinter } from '#node/formats/pdf/print-mail.ts';
 import { renderClient } from '#node/formats/render/client.ts';
 import { importKeyUpdates } from '#node/mail/protect/pipeline/classify/find-keys.ts';
-import type { KeyUpdateJob } from '#node/mail/protect/pipeline/contracts/discovered-keys.ts';
 import type { MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
 import { createPipeline } from '#node/mail/protect/pipeline/pipeline.ts';
 import { keysClient } from '#node/pki/keys/client.ts';
+import type { Handlers } from '#node/platform/ipc/port.ts';
 import { releaseMemoryWhenIdle } from '#node/platform/runtime/idle-memory.ts';
 import { ruleSetCache } from './pipeline/classify/rule-set-cache.ts';
-import type { MakePdf, PipelineSettings, SpooledJob } from './pipeline/contracts/ports.ts';
-import { type ArchiveJob, decryptArchived } from './pipeline/later/archived-message.ts';
+import type { MakePdf, PipelineSettings } from './pipeline/contracts/ports.ts';
+import { decryptArchived } from './pipeline/later/archived-message.ts';
 import { readOutline } from './pipeline/parse/parse.ts';
-import type { OutlineJob } from './quarantine/quarantine-server.ts';
-import type { PreviewJob } from './quarantine/read-preview.ts';
+import type { ProtectJob, ProtectJobs } from './protect-pool.ts';
 import { useSmallPools } from './small-pools.ts';
 import { serveJobs } from './workers/worker-jobs.ts';
 
@@ -34,17 +33,24 @@ const pdf: MakePdf = settings.render
   : async (request) => makePdf(request);
 releaseMemoryWhenIdle([]);
 
-serveJobs<SpooledJob | KeyUpdateJob | OutlineJob | PreviewJob | ArchiveJob, unknown, MainPort>((callMain) => {
+serveJobs<ProtectJob, unknown, MainPort>((callMain) => {
   const runPipeline = createPipeline(settings, callMain, pdf);
   const keys = keysClient(settings.layout);
   const archiveFacts = ruleSetCache(callMain);
-  return (job) => {
-    if ('archived' in job) return decryptArchived(job, archiveFacts, { settings, callMain, keys });
-    if ('preview' in job)
-      return import('./quarantine/read-preview.ts').then(({ readPreview }) =>
-        readPreview(job, archiveFacts, { settings, callMain, keys }),
-      );
-    if ('newsOf' in job) return importKeyUpdates(job, Date.now(), callMain);
-    return 'lookAt' in job ? readOutline(job.lookAt, keys) : runPipeline(job);
+  const jobs: Handlers<ProtectJobs> = {
+    message: runPipeline,
+    keyUpdate: (job) => importKeyUpdates(job, Date.now(), callMain),
+    outline: (job) => readOutline(job.lookAt, keys),
+    async preview(job) {
+      const { readPreview } = await import('./quarantine/read-preview.ts');
+      return readPreview(job, archiveFacts, { settings, callMain, keys });
+    },
+    archive: (job) => decryptArchived(job, archiveFacts, { settings, callMain, keys }),
+  };
+  return async (job) => {
+    if ('archived' in job) return jobs.archive(job);
+    if ('preview' in job) return jobs.preview(job);
+    if ('newsOf' in job) return jobs.keyUpdate(job);
+    return 'lookAt' in job ? jobs.outline(job) : jobs.message(job);
   };
 });

@@ -38,6 +38,8 @@ const REFUSED_STATUS = 401;
 
 const responseSchema = z.strictObject({ answer: joinResponseSchema, onChain: z.boolean() });
 
+export type ReadmitResponse = z.infer<typeof responseSchema>;
+
 export interface AdoptPorts {
   readonly layout: Layout;
   readonly client: Pick<PeerClient, 'request'>;
@@ -61,7 +63,7 @@ export async function adoptGeneration(
   };
   const body = Buffer.from(JSON.stringify(request));
   for (const node of known) {
-    const httpRequest = { method: 'POST', path: '/generation', body, timeoutMs: TIMEOUT_MS };
+    const httpRequest = { method: 'POST', path: '/generation', body, timeoutMs: TIMEOUT_MS } as const;
     const response = await client.request(node, httpRequest).catch(() => null);
     if (response?.status === REFUSED_STATUS) return 'removed';
     if (response?.status !== 200) continue;

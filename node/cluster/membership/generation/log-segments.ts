@@ -57,7 +57,7 @@ export async function* segmentsFrom(
   from: Position,
 ): AsyncGenerator<Buffer> {
   for (let next = from; ; ) {
-    const request = { method: 'GET', path: `/log/segments/${next}`, timeoutMs: SEGMENT_WAIT_MS };
+    const request = { method: 'GET', path: `/log/segments/${next}`, timeoutMs: SEGMENT_WAIT_MS } as const;
     const response = await client.request(node, request);
     if (response.status !== 200) throw new Error(`${node} did not return its log: status ${response.status}`);
     const segment = await expand(response.body, { maxOutputLength: SEGMENT_BYTES_MAX });

@@ -16,6 +16,8 @@ const generationResponse = z.object({
   removed: z.boolean().default(false),
 });
 
+export type GenerationResponse = z.infer<typeof generationResponse>;
+
 export interface NewerGeneration {
   readonly generation: number;
   /** Node ids of the members that reported it. */
@@ -45,8 +47,8 @@ export async function queryGeneration(
   client: Pick<PeerClient, 'request'>,
   node: string,
   askedNode = '',
-): Promise<z.infer<typeof generationResponse> | null> {
-  const request = { method: 'GET', path: `/generation?about=${askedNode}`, timeoutMs: TIMEOUT_MS };
+): Promise<GenerationResponse | null> {
+  const request = { method: 'GET', path: `/generation?about=${askedNode}`, timeoutMs: TIMEOUT_MS } as const;
   const response = await queryJson(client, node, request, generationResponse);
   return response && { ...response, node };
 }

@@ -6,6 +6,7 @@
  * `timeoutMs` includes connecting. It rejects with PeerError: `unknown-node` (no address), `unreachable` (the request
  * may or may not have been served) or `timeout`.
  */
+
 import { X509Certificate } from 'node:crypto';
 import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } from 'node:http2';
 import type { Readable } from 'node:stream';
@@ -13,6 +14,7 @@ import { pipeline } from 'node:stream/promises';
 import type { PeerCertificate } from 'node:tls';
 import { bracketed } from '#node/platform/config/bracketed.ts';
 import { authoritiesIn, nameOfAuthority, nodeOf } from './peer-identity.ts';
+import type { RouteTarget } from './peer-route.ts';
 import { type PeerTls, SESSION_MEMORY_MB } from './peer-server.ts';
 
 const RESPONSE_BYTES_MAX = 64 * 1024 * 1024; // Fits a log segment, the largest thing requested.
@@ -20,14 +22,11 @@ const RESPONSE_BYTES_MAX = 64 * 1024 * 1024; // Fits a log segment, the largest 
 const CONNECT_MS = 3000;
 const PING_MS = 10_000;
 
-export interface PeerRequestOptions {
-  readonly method: string;
-  /** With the leading slash. */
-  readonly path: string;
+export type PeerRequestOptions = RouteTarget & {
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array | Readable;
   readonly timeoutMs: number;
-}
+};
 
 export interface PeerResponse {
   readonly status: number;

@@ -3,6 +3,27 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Readable } from 'node:stream';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
 
+/** The first path segment of every route, by HTTP method. Routes may only be added, because other gateways may run an earlier release. */
+interface RoutePrefixes {
+  GET: 'conversations' | 'drain' | 'generation' | 'log' | 'probe' | 'trace' | 'uncopied';
+  POST: 'generation' | 'join' | 'resident-key' | 'shadow' | 'waiting';
+  PUT: 'conversations' | 'shadow' | 'trace';
+}
+
+type HttpMethod = keyof RoutePrefixes;
+
+type RouteName = {
+  [Method in HttpMethod]: { readonly method: Method; readonly prefix: RoutePrefixes[Method] };
+}[HttpMethod];
+
+/** The method and path of a request to one of the routes. */
+export type RouteTarget = {
+  [Method in HttpMethod]: {
+    readonly method: Method;
+    readonly path: `/${RoutePrefixes[Method]}${'' | `/${string}` | `?${string}`}`;
+  };
+}[HttpMethod];
+
 export interface PeerRequest {
   /** Node id from the client certificate, always a current member. Empty on an open route. */
   readonly from: string;
@@ -19,14 +40,11 @@ export interface PeerReply {
   readonly body?: Uint8Array | AsyncIterable<Uint8Array>;
 }
 
-export interface PeerRoute {
-  readonly method: 'GET' | 'PUT' | 'POST';
-  /** First path segment. */
-  readonly prefix: string;
+export type PeerRoute = RouteName & {
   /** The route needs no client certificate. */
   readonly open?: true;
   handle(request: PeerRequest): Promise<PeerReply>;
-}
+};
 
 /** A route that keeps a connection or files open. */
 export interface ClosableRoute {

@@ -9,13 +9,15 @@
 
 import { existsSync } from 'node:fs';
 import { Lock } from '#domain/kernel/lock.ts';
+import type { MailOutline } from '#domain/mail/mail-outline.ts';
+import type { MessagePreview } from '#domain/mail/message-preview.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
 import { type IpcServer, ipcServer } from '#node/platform/ipc/server.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { heldFileOf, isHoldId } from '#node/storage/spool/hold-folder.ts';
 import type { ArchiveCalls } from '../archive/archive-calls.ts';
 import type { SpoolCalls } from '../spool/spool-commands.ts';
-import type { JobResult } from '../workers/worker-pool.ts';
+import type { JobResult, WorkerPool } from '../workers/worker-pool.ts';
 import type { PreviewGate } from './preview-gate.ts';
 import type { QuarantinePort } from './quarantine-port.ts';
 import type { PreviewJob } from './read-preview.ts';
@@ -28,7 +30,7 @@ export interface OutlineJob {
 
 export function serveQuarantine(
   layout: Layout,
-  runAlone: (job: OutlineJob | PreviewJob) => Promise<JobResult<unknown>>,
+  pool: WorkerPool<OutlineJob, MailOutline> & WorkerPool<PreviewJob, MessagePreview>,
   admitPreview: PreviewGate,
   otherCalls: SpoolCalls & ArchiveCalls,
   log: Log,
@@ -41,9 +43,9 @@ export function serveQuarantine(
     return path;
   }
 
-  async function run<Report>(job: OutlineJob | PreviewJob): Promise<Report> {
-    const result = await lock.run(() => runAlone(job));
-    if (result.kind === 'done') return result.report as Report;
+  async function run<Report>(start: () => Promise<JobResult<Report>>): Promise<Report> {
+    const result = await lock.run(start);
+    if (result.kind === 'done') return result.report;
     throw Object.assign(new Error(result.reason), {
       code: result.kind === 'later' && !result.doubtful ? 'unavailable' : 'unreadable',
     });
@@ -52,11 +54,14 @@ export function serveQuarantine(
   return ipcServer<QuarantinePort>(layout.heldSocket, {
     calls: {
       ...otherCalls,
-      outline: async ({ holdId }) => run({ lookAt: fileOf(holdId) }),
+      async outline({ holdId }) {
+        const path = fileOf(holdId);
+        return run(() => pool.run({ lookAt: path }, 'alone'));
+      },
       async preview(request) {
         const path = fileOf(request.holdId);
         await admitPreview(request);
-        return run({ preview: path });
+        return run(() => pool.run({ preview: path }, 'alone'));
       },
     },
     onFault: (error, method) => log.error({ method, error: (error as Error).stack }, 'fault'),

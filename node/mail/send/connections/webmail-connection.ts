@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers';
 import type { WebmailTls } from '#node/mail/routing/mailer-table.ts';
 import { type DeliveryResult, localResult, resultOfReply } from '#node/mail/smtp-client/delivery-result.ts';
 import type { Dialled } from '#node/mail/smtp-client/dial-host.ts';
-import { DELIVERY_BYTES_MAX } from '#node/partners/webmail/protocol/delivery.ts';
+import { DELIVERY_BYTES_MAX, DELIVERY_PATH } from '#node/partners/webmail/protocol/delivery.ts';
 import { httpClientStream } from '#node/platform/http/client-stream.ts';
 import { OUTDATED_SERVER } from '#node/storage/queue/webmail-state.ts';
 import { securedSocket } from '../webmail/webmail-tls.ts';
@@ -52,7 +52,7 @@ export async function openWebmailConnection(
   ): Promise<{ response: IncomingMessage; isWhole: () => boolean }> {
     return new Promise((resolve, reject) => {
       const headers = { 'content-type': 'application/octet-stream', 'content-length': sizeBytes };
-      const httpRequest = request({ agent, method: 'POST', path: '/deliveries', headers, timeout: END_MS });
+      const httpRequest = request({ agent, method: 'POST', path: DELIVERY_PATH, headers, timeout: END_MS });
       httpRequest.once('response', (response) =>
         resolve({ response, isWhole: () => httpRequest.writableFinished }),
       );

@@ -18,6 +18,7 @@ import {
 } from '#node/partners/webmail/protocol/access-change.ts';
 import {
   DELIVERY_BYTES_MAX,
+  DELIVERY_PATH,
   type Delivery,
   deliverySchema,
 } from '#node/partners/webmail/protocol/delivery.ts';
@@ -163,7 +164,7 @@ export async function startLinkServer(deps: LinkDeps): Promise<{ stop(): Promise
     return reply.code(204).send();
   });
 
-  app.post('/deliveries', { bodyLimit: DELIVERY_BYTES_MAX }, async (request, reply) => {
+  app.post(DELIVERY_PATH, { bodyLimit: DELIVERY_BYTES_MAX }, async (request, reply) => {
     const { delivery, rest } = await readDelivery(request.body as Readable);
     if ('change' in delivery) {
       await deps.changeAccess(delivery);

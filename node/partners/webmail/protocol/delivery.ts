@@ -11,6 +11,9 @@ import { passwordLockSchema } from '#domain/partners/webmail/password-lock.ts';
 import { SIGN_IN_METHODS } from '#domain/policy/sign-in-methods.ts';
 import { spoolIdIn } from '#node/storage/spool/spool-id.ts';
 
+/** Deliveries are posted to this path of the link. */
+export const DELIVERY_PATH = '/deliveries';
+
 /** The size limit of a delivery, including its JSON. */
 export const DELIVERY_BYTES_MAX = 1024 ** 3;
 

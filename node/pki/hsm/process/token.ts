@@ -5,12 +5,13 @@
  * modules, such as p11-kit's client, treat each thread as a separate application; the threads then log in one after
  * another.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { HsmConsolePort, HsmKey, HsmPort, HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
+import type { HsmConsolePort, HsmPort, HsmState, HsmStatus } from '#node/pki/hsm/port.ts';
 import { HsmError } from '#node/pki/hsm/port.ts';
-import type { Unwrapped } from '#node/pki/hsm/thread/decrypt.ts';
-import type { LoginResult, OperationName, TokenInfo } from '#node/pki/hsm/thread/operations.ts';
+import type { LoginResult, OperationName, ThreadPort, TokenInfo } from '#node/pki/hsm/thread/operations.ts';
 import type { ThreadJob, ThreadResult } from '#node/pki/hsm/thread/session-thread.ts';
+import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { withTimeout } from '#node/platform/runtime/timeout.ts';
 import { type PinSource, type RefusedPins, readPin } from './pin.ts';
@@ -94,19 +95,23 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     }
   }
 
-  async function callToken(job: ThreadJob, limitMs: number, threadId?: number): Promise<unknown> {
-    const result = await run(job, limitMs, threadId);
-    if (result.kind === 'done') return result.value;
+  async function callToken<Name extends Method<ThreadPort>>(
+    operation: Name,
+    request: Request<ThreadPort[Name]>,
+    limitMs: number,
+    threadId?: number,
+  ): Promise<Result<ThreadPort[Name]>> {
+    const result = await run({ operation, request } as ThreadJob, limitMs, threadId);
+    if (result.kind === 'done') return result.value as Result<ThreadPort[Name]>;
     if (result.kind === 'refused') throw new HsmError(result.code, result.message);
     if (result.kind === 'absent') throw unavailable('absent', result.message);
     if (result.kind === 'log-in') throw new LoginNeeded(result.threadId);
-    log.error({ operation: job.operation, module: result.message }, 'the module failed');
+    log.error({ operation, module: result.message }, 'the module failed');
     throw new ModuleFailed(`the module failed: ${result.message}`);
   }
 
   async function tryPin(pin: string, isManual: boolean, threadId?: number): Promise<void> {
-    const job: ThreadJob = { operation: 'logIn', request: { pin, isManual } };
-    const result = (await callToken(job, LOGIN_MS_MAX, threadId)) as LoginResult;
+    const result = await callToken('logIn', { pin, isManual }, LOGIN_MS_MAX, threadId);
     if (result === 'done') {
       refused.clear();
       setState('ready');
@@ -133,12 +138,16 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
     });
   }
 
-  async function perform(operation: OperationName, request: unknown, limitMs = timeoutMs): Promise<unknown> {
+  async function perform<Name extends OperationName>(
+    operation: Name,
+    request: Request<ThreadPort[Name]>,
+    limitMs = timeoutMs,
+  ): Promise<Result<ThreadPort[Name]>> {
     let threadId: number | undefined;
     for (let attempt = 1; ; attempt++) {
       try {
         if (login) await awaitLogin(login, limitMs);
-        const value = await callToken({ operation, request }, limitMs, threadId);
+        const value = await callToken(operation, request, limitMs, threadId);
         if (!WITHOUT_PIN.includes(operation)) setState('ready');
         return value;
       } catch (error) {
@@ -164,7 +173,7 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
 
   async function status(): Promise<HsmStatus> {
     try {
-      info = (await perform('tokenInfo', {})) as TokenInfo;
+      info = await perform('tokenInfo', {});
       await perform('sealingKeys', {}); // Needs the PIN.
     } catch (error) {
       if (!(error instanceof HsmError)) throw error;
@@ -175,20 +184,20 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
   }
 
   const forward =
-    <Name extends OperationName & keyof HsmPort>(operation: Name) =>
-    (request: Parameters<HsmPort[Name]>[0]): ReturnType<HsmPort[Name]> =>
-      perform(operation, request) as ReturnType<HsmPort[Name]>;
+    <Name extends OperationName>(operation: Name) =>
+    (request: Request<ThreadPort[Name]>) =>
+      perform(operation, request);
 
-  function createOnce(
-    operation: OperationName,
-    request: { readonly id?: string },
+  function createOnce<Name extends OperationName>(
+    operation: Name,
+    request: Request<ThreadPort[Name]> & { readonly id?: string },
     limitMs?: number,
-  ): Promise<unknown> {
+  ): Promise<Result<ThreadPort[Name]>> {
     const key = `${operation} ${request.id}`;
     const running =
       generating.get(key) ?? perform(operation, request, limitMs).finally(() => generating.delete(key));
     generating.set(key, running);
-    return running;
+    return running as Promise<Result<ThreadPort[Name]>>; // The key includes the operation.
   }
 
   return {
@@ -209,33 +218,33 @@ export function hsmToken(pool: SessionPool, options: TokenOptions): Token {
       );
       return lastKnownStatus();
     },
-    wrappingKey: () => createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS) as Promise<Uint8Array>,
+    wrappingKey: () => createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS),
     isTrusted: forward('isTrusted'),
     ignoredGuard: forward('ignoredGuard'),
     sealingLimit: forward('sealingLimit'),
-    trustedKeys: (request) => perform('trustedKeys', request) as Promise<Uint8Array[]>,
-    makeSealingKey: (request) => createOnce('makeSealingKey', request) as Promise<void>,
+    trustedKeys: forward('trustedKeys'),
+    makeSealingKey: (request) => createOnce('makeSealingKey', request),
     sealingKeys: forward('sealingKeys'),
     seal: forward('seal'),
     open: forward('open'),
     wrapSealingKey: forward('wrapSealingKey'),
-    takeSealingKey: (request) => createOnce('takeSealingKey', request) as Promise<void>,
+    takeSealingKey: (request) => createOnce('takeSealingKey', request),
     removeSealingKey: forward('removeSealingKey'),
-    generate: (request) => createOnce('generate', request, GENERATE_TIMEOUT_MS) as Promise<HsmKey>,
+    generate: (request) => createOnce('generate', request, GENERATE_TIMEOUT_MS),
     async importKey(request) {
       await createOnce('wrappingKey', {}, GENERATE_TIMEOUT_MS); // For tokens that accept only wrapped keys.
-      return createOnce('importKey', request, GENERATE_TIMEOUT_MS) as Promise<string>;
+      return createOnce('importKey', request, GENERATE_TIMEOUT_MS);
     },
     findKey: forward('findKey'),
     sign: forward('sign'),
     async unwrapRsa(request) {
       const startMs = performance.now();
-      const { key, byModule } = (await perform('unwrapRsa', request)) as Unwrapped;
+      const { key, byModule } = await perform('unwrapRsa', request);
       const tookMs = performance.now() - startMs;
       if (byModule) await sleep(RESPONSE_STEP_MS - (tookMs % RESPONSE_STEP_MS));
       return key;
     },
-    guard: (request) => perform('guard', request) as Promise<string | null>,
+    guard: forward('guard'),
     deriveSharedSecret: forward('deriveSharedSecret'),
     remove: forward('remove'),
   };

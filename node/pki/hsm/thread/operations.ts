@@ -56,6 +56,17 @@ export const OPERATIONS = {
 
 export type OperationName = keyof typeof OPERATIONS;
 
+/** An operation without a request is called with an empty object. */
+type WithoutSession<Operation> = Operation extends (session: TokenSession, ...rest: infer Rest) => infer Value
+  ? (request: Rest extends [] ? Record<never, never> : Rest[0]) => Value
+  : never;
+
+/** The calls that a session's thread serves. */
+export type ThreadPort = { [Name in OperationName]: WithoutSession<(typeof OPERATIONS)[Name]> } & {
+  logIn: WithoutSession<typeof logIn>;
+  finalize(): null;
+};
+
 /** The result of one login attempt. pin.ts decides whether to allow another, since tokens lock after three wrong PINs. */
 export type LoginResult = 'done' | 'refused' | 'locked' | 'last-try';
 

@@ -5,11 +5,13 @@
  * If the token has dropped the session, it is reopened and the operation retried once; all operations are safe to
  * repeat. The login belongs to the whole process, so a missing one is reported to the pool's owner (token.ts).
  */
+
 import { parentPort, threadId, workerData } from 'node:worker_threads';
 import pkcs11, { type PKCS11 } from 'pkcs11js';
 import { HsmError, type HsmErrorCode } from '#node/pki/hsm/port.ts';
+import type { Method, Request } from '#node/platform/ipc/port.ts';
 import { CKR_CURVE_NOT_SUPPORTED } from './constants.ts';
-import { logIn, OPERATIONS, type OperationName } from './operations.ts';
+import { logIn, OPERATIONS, type ThreadPort } from './operations.ts';
 import { syncSoftHsm } from './softhsm-files.ts';
 import {
   isPublic,
@@ -28,10 +30,9 @@ export interface ThreadData {
   readonly openLock: Int32Array;
 }
 
-export interface ThreadJob {
-  readonly operation: OperationName | 'logIn' | 'finalize';
-  readonly request: unknown;
-}
+export type ThreadJob = {
+  [Name in Method<ThreadPort>]: { readonly operation: Name; readonly request: Request<ThreadPort[Name]> };
+}[Method<ThreadPort>];
 
 export type ThreadResult =
   | { readonly kind: 'done'; readonly value: unknown }

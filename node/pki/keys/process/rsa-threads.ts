@@ -18,6 +18,9 @@ export interface RsaRequest {
   readonly ciphertext: Uint8Array;
 }
 
+/** The decrypted block, or null if the ciphertext is invalid. */
+export type RsaResponse = Uint8Array | null;
+
 interface Thread {
   readonly worker: Worker;
   /** In the order in which the thread responds. */
@@ -43,7 +46,7 @@ export function rsaDecrypter(
     };
     const thread: Thread = { worker, pending, idle: setTimeout(endIfIdle, IDLE_MS).unref() };
     threads.add(thread);
-    worker.on('message', (block: Uint8Array | null) => {
+    worker.on('message', (block: RsaResponse) => {
       pending.shift()?.resolve(block && Buffer.from(block.buffer, block.byteOffset, block.length));
       if (pending.length > 0) return;
       worker.unref();

@@ -1,10 +1,10 @@
 /** A thread of rsa-threads.ts. */
 import { parentPort } from 'node:worker_threads';
 import { rawDecrypt } from '#node/formats/crypto/rsa-unwrap.ts';
-import type { RsaRequest } from './rsa-threads.ts';
+import type { RsaRequest, RsaResponse } from './rsa-threads.ts';
 
 parentPort?.on('message', ({ key, ciphertext }: RsaRequest) => {
   const block = rawDecrypt(key, ciphertext);
-  parentPort?.postMessage(block);
+  parentPort?.postMessage(block satisfies RsaResponse);
   block?.fill(0);
 });

@@ -8,6 +8,7 @@ import type { ErasedAddress } from '#domain/users/erasure/pseudonym.ts';
 import { recordScrubber } from '#domain/users/erasure/scrub-record.ts';
 import { webKeysClient } from '#node/pki/keys/client.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
+import type { Handlers, Method, Request } from '#node/platform/ipc/port.ts';
 import { eraseRecords } from '#node/storage/decisions/erase-records.ts';
 import { linesOfRecords, type RecordFile, recordFilesIn } from '#node/storage/decisions/record-file.ts';
 import {
@@ -25,10 +26,10 @@ export type ReadLayout = Pick<Layout, 'decisions' | 'decisionsPublicKey' | 'keys
 
 export interface RecordJobs {
   /** Finds a message's records, as text. `aroundMs` lists the approximate decision times. */
-  find: [{ readonly spoolId: string; readonly aroundMs: readonly number[] }, readonly string[]];
-  replay: [ReplayRequest, readonly ReplayedDecision[]];
-  try: [DraftTrial, TriedMails];
-  erase: [{ readonly file: RecordFile; readonly erased: readonly ErasedAddress[] }, null];
+  find(request: { readonly spoolId: string; readonly aroundMs: readonly number[] }): readonly string[];
+  replay(request: ReplayRequest): readonly ReplayedDecision[];
+  try(trial: DraftTrial): TriedMails;
+  erase(request: { readonly file: RecordFile; readonly erased: readonly ErasedAddress[] }): null;
 }
 
 export interface ReplayRequest {
@@ -40,39 +41,42 @@ export interface ReplayRequest {
   }[];
 }
 
-export type RecordJob = {
-  [Name in keyof RecordJobs]: { readonly do: Name; readonly params: RecordJobs[Name][0] };
-}[keyof RecordJobs];
+export interface RecordJob {
+  readonly do: Method<RecordJobs>;
+  readonly params: Request<RecordJobs[keyof RecordJobs]>;
+}
 
-export async function runRecordJob(job: RecordJob, layout: ReadLayout): Promise<unknown> {
-  if (job.do === 'replay') {
-    return job.params.decisions.flatMap(({ record, traced }) =>
-      replayDecision(parseDecision(record), job.params.ruleSets, traced),
-    );
-  }
-  const keys = webKeysClient(layout);
-  const linesOf = ({ path }: RecordFile): Promise<string[]> =>
-    linesOfRecords(path, (box) => keys.openDecisionFileKey({ box }));
-  try {
-    if (job.do === 'erase') {
-      const scrub = recordScrubber(job.params.erased);
-      await eraseRecords(job.params.file, layout.decisionsPublicKey, linesOf, (line) => scrub(line) !== null);
-      return null;
+type ReadLines = (file: RecordFile) => Promise<string[]>;
+
+export function recordJobs(layout: ReadLayout): Handlers<RecordJobs> {
+  async function withKeys<T>(work: (readLines: ReadLines) => Promise<T>): Promise<T> {
+    const keys = webKeysClient(layout);
+    try {
+      return await work(({ path }) => linesOfRecords(path, (box) => keys.openDecisionFileKey({ box })));
+    } finally {
+      keys.close();
     }
-    const files = recordFilesIn(layout.decisions);
-    return job.do === 'find'
-      ? await find(files, job.params, linesOf)
-      : await tryDraft(files, job.params, linesOf);
-  } finally {
-    keys.close();
   }
+
+  return {
+    find: (request) => withKeys((readLines) => find(recordFilesIn(layout.decisions), request, readLines)),
+    replay: ({ decisions, ruleSets }) =>
+      decisions.flatMap(({ record, traced }) => replayDecision(parseDecision(record), ruleSets, traced)),
+    try: (trial) => withKeys((readLines) => tryDraft(recordFilesIn(layout.decisions), trial, readLines)),
+    erase: ({ file, erased }) =>
+      withKeys(async (readLines) => {
+        const scrub = recordScrubber(erased);
+        await eraseRecords(file, layout.decisionsPublicKey, readLines, (line) => scrub(line) !== null);
+        return null;
+      }),
+  };
 }
 
 type LinesOf = (file: RecordFile) => Promise<string[]>;
 
 async function find(
   files: readonly RecordFile[],
-  { spoolId, aroundMs }: RecordJobs['find'][0],
+  { spoolId, aroundMs }: Request<RecordJobs['find']>,
   linesOf: LinesOf,
 ): Promise<string[]> {
   const found: string[] = [];

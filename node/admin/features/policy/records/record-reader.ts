@@ -5,7 +5,7 @@ import { Lock } from '#domain/kernel/lock.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { workerPool } from '#node/mail/protect/workers/worker-pool.ts';
 import type { Layout } from '#node/platform/config/layout.ts';
-import { rejectUnknownMethod } from '#node/platform/ipc/port.ts';
+import { type Request, type Result, rejectUnknownMethod } from '#node/platform/ipc/port.ts';
 import type { ReadModels } from '#projections/read-models.ts';
 import type { ReadLayout, RecordJob, RecordJobs } from './record-jobs.ts';
 import type { TriedMails } from './try-draft.ts';
@@ -28,9 +28,9 @@ export function recordReader({ decisions, decisionsPublicKey, keysDecisionsSocke
   const lock = new Lock(); // Each may need a lot of memory.
   return {
     /** Rejects with `AdminRefusal` if the records cannot be read now. */
-    async run<Name extends keyof RecordJobs>(name: Name, params: RecordJobs[Name][0]) {
+    async run<Name extends keyof RecordJobs>(name: Name, params: Request<RecordJobs[Name]>) {
       const result = await lock.run(() => pool.run({ do: name, params } as RecordJob, 'alone'));
-      if (result.kind === 'done') return result.report as RecordJobs[Name][1];
+      if (result.kind === 'done') return result.report as Result<RecordJobs[Name]>;
       throw new AdminRefusal('unavailable', 'policy.recordsUnreadable', { detail: result.reason });
     },
     stop: () => pool.stop(),
@@ -48,7 +48,7 @@ export function localRecords(
   { policy, organisations }: Pick<ReadModels, 'policy' | 'organisations'>,
 ) {
   return {
-    of: async ({ spoolId, aroundMs }: RecordJobs['find'][0]): Promise<string[]> => [
+    of: async ({ spoolId, aroundMs }: Request<RecordJobs['find']>): Promise<string[]> => [
       ...(await reader.run('find', { spoolId, aroundMs })),
     ],
     /** Resolves to undefined if this version of the draft has not arrived. */

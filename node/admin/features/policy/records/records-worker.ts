@@ -1,7 +1,9 @@
 /** The worker thread for one job on decision records. It exits after responding. */
+
 import { workerData } from 'node:worker_threads';
 import { serveJobs } from '#node/mail/protect/workers/worker-jobs.ts';
-import { type ReadLayout, type RecordJob, runRecordJob } from './record-jobs.ts';
+import { callHandlers } from '#node/platform/ipc/port.ts';
+import { type ReadLayout, type RecordJob, type RecordJobs, recordJobs } from './record-jobs.ts';
 
-const layout = workerData as ReadLayout;
-serveJobs<RecordJob, unknown>(() => (job) => runRecordJob(job, layout));
+const call = callHandlers<RecordJobs>(recordJobs(workerData as ReadLayout));
+serveJobs<RecordJob, unknown>(() => async (job) => call(job.do, job.params));

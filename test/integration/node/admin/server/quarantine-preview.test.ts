@@ -37,7 +37,13 @@ async function twoGateways(t: TestContext) {
     return holdId;
   }
   const read = async () => ({ kind: 'done', report: demoPreview }) as const;
-  const server = await serveQuarantine(layout, read, previewGate(ledger, nowMs), {} as never, log);
+  const server = await serveQuarantine(
+    layout,
+    { run: read } as never,
+    previewGate(ledger, nowMs),
+    {} as never,
+    log,
+  );
   const quarantine = quarantineClient(layout);
   t.after(async () => {
     quarantine.close();

@@ -1,15 +1,21 @@
 /** A wrong call does not compile. tsconfig.json includes this file, so the type check fails if one of these ever does. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { z } from 'zod';
 import { GET_OUTLINE } from '#node/admin/features/mail/queue/queue-protocol.ts';
 import { peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import type { PeerClient } from '#node/cluster/peer/link/peer-client.ts';
+import type { PeerRoute } from '#node/cluster/peer/link/peer-route.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
+import type { callGateway } from '#node/cluster/shadow/call-gateway.ts';
 import type { CallMain, MainPort } from '#node/mail/protect/pipeline/contracts/requests.ts';
+import type { ProtectPool } from '#node/mail/protect/protect-pool.ts';
 import type { ServerClient } from '#node/mail/send/webmail/server-client.ts';
 import type { FrontEndParent, SessionHandle } from '#node/partners/webmail/front-end/front-end-calls.ts';
 import type { callSession } from '#node/partners/webmail/front-end/session-proxy.ts';
 import type { SessionParent } from '#node/partners/webmail/session/session-calls.ts';
+import type { SessionPool } from '#node/pki/hsm/process/session-pool.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { IpcClient } from '#node/platform/ipc/client.ts';
 import {
@@ -98,7 +104,41 @@ async function gateways(others: OthersClient): Promise<void> {
   peerHandler(GET_OUTLINE, () => ({ candidates: [] }));
 }
 
-void [sockets, tables, threads, webmail, signIn, gateways];
+async function jobs(pool: ProtectPool, sessions: SessionPool): Promise<void> {
+  const result = await pool.run({ spoolId: 'a', path: 'a' }, 'alone');
+  if (result.kind === 'done') result.report.report.spoolId satisfies string;
+  const outline = await pool.run({ lookAt: 'a' }, 'alone');
+  // @ts-expect-error: the result of another kind of job.
+  outline satisfies typeof result;
+  // @ts-expect-error: no such field.
+  await pool.run({ spoolId: 'a', path: 'a', agian: true }, 'alone');
+  await sessions.run({ operation: 'logIn', request: { pin: 'a', isManual: true } }, 1);
+  // @ts-expect-error: the request of another operation.
+  await sessions.run({ operation: 'sign', request: { pin: 'a', isManual: true } }, 1);
+}
+
+async function peers(
+  client: PeerClient,
+  call: typeof callGateway,
+  handle: PeerRoute['handle'],
+): Promise<void> {
+  await client.request('node', { method: 'GET', path: '/drain', timeoutMs: 1 });
+  // @ts-expect-error: no such route.
+  await client.request('node', { method: 'GET', path: '/drains', timeoutMs: 1 });
+  // @ts-expect-error: the route has another method.
+  await client.request('node', { method: 'PUT', path: '/drain', timeoutMs: 1 });
+  // @ts-expect-error: no such route.
+  ({ method: 'GET', prefix: 'drains', handle }) satisfies PeerRoute;
+  await call(client, 'node', 'held', { epoch: 1 }, { segment: 'all' });
+  // @ts-expect-error: no such method.
+  await call(client, 'node', 'hold', { epoch: 1 });
+  // @ts-expect-error: a field is missing.
+  await call(client, 'node', 'take', { epoch: 1 });
+  // @ts-expect-error: the path segment of another method.
+  await call(client, 'node', 'take', { epoch: 1, ids: [] }, { segment: 'all' });
+}
+
+void [sockets, tables, threads, webmail, signIn, gateways, jobs, peers];
 
 describe('a port client', () => {
   const echo = async (method: string, request: unknown) => [method, request];
