@@ -42,7 +42,7 @@ export function ReportList({ fileName, report, onLeave }: ReportListProps) {
                 {entry.id === null || entry.outcome === 'new' ? (
                   entry.name
                 ) : (
-                  <TextLink onClick={onLeave} {...certificateLink(entry.id)}>
+                  <TextLink underline="always" onClick={onLeave} {...certificateLink(entry.id)}>
                     {entry.name}
                   </TextLink>
                 )}
