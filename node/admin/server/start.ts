@@ -39,7 +39,7 @@ import { validateClient } from '#node/pki/revocation/client.ts';
 import { watchClock } from '#node/platform/clock/clock-watch.ts';
 import { timeZoneOf } from '#node/platform/config/time-zone.ts';
 import { fetchClient } from '#node/platform/fetch/client.ts';
-import type { StartProcess } from '#node/platform/runtime/running-process.ts';
+import type { ProcessContext, StartProcess } from '#node/platform/runtime/running-process.ts';
 import { startJobs } from '#node/platform/runtime/scheduler.ts';
 import { ShutdownStack } from '#node/platform/runtime/shutdown-stack.ts';
 import { waitFor } from '#node/platform/runtime/wait-for.ts';
@@ -56,7 +56,10 @@ import { startPublicServer } from './publications.ts';
 import { createServices } from './services.ts';
 import { startWebServer } from './web-server.ts';
 
-export const start: StartProcess = async (context) => {
+export const start: StartProcess = (context) => startAdminServer(context, () => Date.now());
+
+/** `nowMs` is the clock of the services. `pageRoot` replaces the folder of the built admin UI. */
+export async function startAdminServer(context: ProcessContext, nowMs: () => number, pageRoot?: string) {
   const { settings, layout, log } = context;
   await loadExtensions(settings.extensions);
   const shutdown = new ShutdownStack();
@@ -74,7 +77,6 @@ export const start: StartProcess = async (context) => {
     log.fatal({ error: error.message }, 'cannot follow the event log');
     process.exit(1); // The supervisor restarts it.
   });
-  const nowMs = (): number => Date.now();
   const journal = shutdown.add(
     openJournal(layout.trace, 'web', {
       onError: (error) => log.error({ error: error.message }, 'trace not written'),
@@ -156,6 +158,7 @@ export const start: StartProcess = async (context) => {
     publications,
     within,
     flow: traces.flow,
+    pageRoot,
   });
   shutdown.add(() => Promise.all([server.stop(), crlServer?.stop(), published?.close()]));
   // After the listeners: a failed start, such as a port in use, must not use up the password that is shown only once.
@@ -176,5 +179,5 @@ export const start: StartProcess = async (context) => {
     ...adminJobs(sources, upgrading, tls),
   ]);
   shutdown.add(() => Promise.all([jobs.stop(), backups.stop()]));
-  return shutdown;
-};
+  return { url: server.url, deps: sources, services, stop: () => shutdown.stop() };
+}

@@ -62,7 +62,7 @@ export interface WebDeps {
   readonly signIn: SessionDeps;
   readonly publications: Publications;
   /** The folder of the built admin UI; defaults to the one in this tree. */
-  readonly pageRoot?: string;
+  readonly pageRoot?: string | undefined;
   /** The services for one organisation's operators. */
   readonly within: (organisation: string) => ServiceView;
 }
