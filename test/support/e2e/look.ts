@@ -40,8 +40,10 @@ const COLOUR_RULES = ['color-contrast', 'link-in-text-block'];
 const hasScheme = (scheme: string): string =>
   `(document.documentElement.dataset.mantineColorScheme ?? '${scheme}') === '${scheme}'`;
 
-/** The axe rules: only these, or the usual ones plus one that is off by default. */
-type Rules = { readonly only: readonly string[] } | { readonly also?: string };
+/** The axe rules: only these, or the usual ones plus one that is off by default. `within` selects the part to check. */
+type Rules = ({ readonly only: readonly string[] } | { readonly also?: string }) & {
+  readonly within?: string | undefined;
+};
 
 function axeOptions(rules: Rules): string {
   if ('only' in rules) return JSON.stringify({ runOnly: rules.only });
@@ -51,8 +53,9 @@ function axeOptions(rules: Rules): string {
 
 export async function accessible(page: Page, name: string, rules: Rules = {}): Promise<void> {
   if (await page.evaluate('!window.axe')) await page.evaluate(AXE);
+  const context = rules.within ? JSON.stringify(rules.within) : IN_VIEW;
   const violations = await page.evaluate<AxeViolation[]>(
-    `${AT_REST}.then(() => axe.run(${IN_VIEW}, { ...${axeOptions(rules)}, resultTypes: ['violations'] })).then(({ violations }) => violations)`,
+    `${AT_REST}.then(() => axe.run(${context}, { ...${axeOptions(rules)}, resultTypes: ['violations'] })).then(({ violations }) => violations)`,
   );
   const found = violations
     .filter(({ impact }) => impact === 'serious' || impact === 'critical')
@@ -65,6 +68,7 @@ export async function readableInDark(
   page: Page,
   name: string,
   meanwhile?: () => Promise<void>,
+  within?: string,
 ): Promise<void> {
   async function switchTo(colorScheme: 'light' | 'dark'): Promise<void> {
     await page.emulateMedia({ colorScheme });
@@ -76,7 +80,7 @@ export async function readableInDark(
   }
   await switchTo('dark');
   try {
-    await accessible(page, `${name}, dark`, { only: COLOUR_RULES });
+    await accessible(page, `${name}, dark`, { only: COLOUR_RULES, within });
     await meanwhile?.();
   } finally {
     await switchTo('light');

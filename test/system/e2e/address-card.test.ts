@@ -1,12 +1,16 @@
 /** The service address on the Cluster page, in a real browser. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 
 describe('the service address on the cluster page', () => {
   let stage: PageStage;
+  let fake: FakeCluster;
   before(async () => {
     stage = await pageStage();
+    fake = fakeCluster(stage.web);
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -16,7 +20,7 @@ describe('the service address on the cluster page', () => {
 
   it('names its holder, and is checked, changed and removed', async () => {
     const { page, web } = stage;
-    const from = web.state.commands.length;
+    const from = fake.commands.length;
     await page.goto(`${web.url}/cluster`);
     await shows('Holds the address');
     await shows('web answers only on 127.0.0.1, port 8080');
@@ -38,7 +42,7 @@ describe('the service address on the cluster page', () => {
     await stage.confirm('Remove');
     await button('Set service address').waitFor();
     assert.deepEqual(
-      web.state.commands.slice(from).map(({ name }) => name),
+      fake.commands.slice(from).map(({ name }) => name),
       ['address set mail.example.org 198.51.100.10/24', 'address remove'],
     );
     assert.deepEqual(stage.complaints, []);

@@ -3,13 +3,27 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
+import { hash } from 'node:crypto';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
-import { describeRuleChange } from '#node/admin/features/policy/rules/describe-rule-change.ts';
-import { describeChange } from '#node/admin/server/api/change-text.ts';
+import type { ApprovalRow, ConsentPolicy } from '#node/admin/features/access/approvals/approvals-service.ts';
+import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
+import {
+  ANNA,
+  addSmimeKeys,
+  addUsers,
+  importKeyFile,
+  partnerCertificate,
+  pemOf,
+  policyState,
+  saveDraft,
+  validFor,
+} from '#test/support/node/admin/server/seed.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
@@ -17,14 +31,37 @@ describe('the approvals page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
+  let annasKey: string;
   before(async () => {
     stage = await pageStage();
     ({ page, web } = stage);
+    await addUsers(web);
+    annasKey = (await addSmimeKeys(web))[1]!;
+    await web.addOperator('carl', ['administrator']);
+    await web.admin.change('roles.set', { name: 'help-desk', permissions: ['see-mails'], reason: 'test' });
     await stage.signIn();
   });
   after(() => stage?.dispose());
 
+  const policy = () => web.admin.query<ConsentPolicy>('approvals.policy');
+  const requireApproval = (...acts: string[]) =>
+    web.admin.change('approvals.setPolicy', { acts, reason: 'test' });
+  const requests = async (reason: string) =>
+    (await web.admin.query<ApprovalRow[]>('approvals.list')).filter((row) => row.reason === reason);
+  const states = async (reason: string) => (await requests(reason)).map(({ state }) => state);
+  async function callAs(operator: string, procedure: string, input: object) {
+    const client = webClient(web.url);
+    await client.signIn(operator, PASSWORD);
+    return client.mutate(procedure, input);
+  }
+  async function request(operator: string, procedure: string, input: object): Promise<void> {
+    const { error } = await callAs(operator, procedure, input);
+    assert.equal(error?.data.refusal, 'needs-consent', error?.message);
+  }
+
   it('shows a pending request and approves it with a reason', async () => {
+    await requireApproval('export-private-key');
+    await request('carl', 'certificates.exportPrivate', { id: annasKey, reason: 'Anna has a new laptop' });
     await page.goto(`${web.url}/approvals`);
     await page.getByText('Anna has a new laptop').waitFor();
     await page.getByRole('button', { name: 'Approve', exact: true }).click();
@@ -36,17 +73,19 @@ describe('the approvals page', () => {
     await page.getByRole('cell', { name: 'Anna has a new laptop' }).click();
     await page.getByText('he showed me the laptop').waitFor();
     await page.keyboard.press('Escape');
-    assert.equal(web.state.commands.at(-1)?.name, 'approve request');
+    assert.deepEqual(await states('Anna has a new laptop'), ['approved']);
   });
 
   it('enables four-eyes approval, after which an export is requested without a password', async () => {
+    await requireApproval();
+    await page.reload();
     await page.getByLabel('Export a private key').check();
     await page.getByRole('button', { name: 'Save' }).click();
     await page.getByLabel('Reason').fill('rule of the house');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    assert.deepEqual(web.state.approvals.demandedFor, ['export-private-key']);
-    await page.goto(`${web.url}/certificates/smime/${'2b'.repeat(32)}`);
+    assert.deepEqual((await policy()).demandedFor, ['export-private-key']);
+    await page.goto(`${web.url}/certificates/${annasKey}`);
     await page.getByRole('button', { name: 'Export' }).click();
     await page.getByRole('menuitem', { name: /with private key/ }).click();
     await page.getByText('Four-eyes approval').waitFor();
@@ -56,12 +95,14 @@ describe('the approvals page', () => {
     await page.getByRole('button', { name: 'Request approval' }).click();
     await page.getByText('Request submitted. Another operator must approve it').waitFor();
     await page.waitForURL(/approvals$/);
+    assert.deepEqual(await states('new laptop'), ['waiting']);
   });
 
   it('has a neighbouring page for items that expire soon', async () => {
+    await importKeyFile(web, pemOf(partnerCertificate('soon@partner.example', validFor(9))));
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Expiring' }).click();
-    await page.getByText('replace the file on disk').waitFor();
+    await page.getByText('soon@partner.example').first().waitFor();
   });
 
   it('creates a custom role, offers it for administrators, and removes it', async () => {
@@ -84,9 +125,7 @@ describe('the approvals page', () => {
   });
 
   it('sorts a long list and downloads the search results', async () => {
-    const admin = web.state.operators.get('admin')!;
-    for (let n = 3; n <= 11; n++)
-      web.state.operators.set(`desk-${n}`, { ...admin, id: `desk-${n}`, name: '' });
+    for (let n = 3; n <= 11; n++) await web.addOperator(`desk-${n}`, ['auditor']);
     await page.reload();
     await page.getByRole('button', { name: 'Username' }).dblclick();
     await page.getByRole('main').getByLabel('Search').fill('desk-1');
@@ -105,46 +144,48 @@ describe('the approvals page', () => {
   });
 
   it('does not link the messages of an e-discovery request to the quarantine', async () => {
-    const about = { custodians: 'anna@example.org', mails: '4711' };
-    Object.assign(web.state.approvals.rows[0] ?? {}, { act: 'decrypt-archive', about });
+    const digests = hash('sha256', 'a message', 'base64');
+    await request('carl', 'ediscovery.begin', {
+      custodians: [ANNA],
+      source: 'archive',
+      digests,
+      reason: 'case 7',
+    });
     await page.goto(`${web.url}/approvals`);
     await page
       .getByRole('table')
       .getByRole('button', { name: /^Decrypt/ })
       .click();
-    await page.getByText('Messages: 4711').waitFor();
-    assert.equal(await page.getByRole('link', { name: '4711' }).count(), 0);
+    await page.getByText('Messages: 1').waitFor();
+    assert.equal(await page.getByRole('dialog').getByRole('link', { name: '1', exact: true }).count(), 0);
   });
 
-  it('approves and applies several changes at once, and turns content protection on', async () => {
-    const route = { domain: 'example.org', host: 'mail.example.org', tls: 'verify' };
-    const change = describeChange(
-      { 'send.routes': [route] },
-      {
-        note: '<b>a</b>: $t(cancel)',
-        'send.routes': [{ ...route, host: 'mx.example.net', signIn: { user: 'relay', password: 'x' } }],
-      },
-    );
-    const about = { procedure: 'settings.changeNetwork', change };
-    const row = { ...web.state.approvals.rows[0]!, act: 'change-mail-flow', about, decision: null } as const;
-    web.state.approvals.rows = [
-      { ...row, id: 'a', state: 'waiting', mayApprove: true },
-      { ...row, id: 'b', state: 'waiting', mayApprove: true },
-      { ...row, id: 'c', state: 'approved', mayApprove: false, isOwn: true, isStored: true },
-    ];
+  it('turns content protection on, and approves and applies several changes at once', async () => {
+    for (const { id } of await web.admin.query<ApprovalRow[]>('approvals.list'))
+      for (const operator of ['admin', 'carl'])
+        await callAs(operator, 'approvals.decide', { id, decision: 'decline', reason: 'no longer needed' });
+    await page.goto(`${web.url}/approvals`);
+    await page.getByRole('button', { name: 'Turn on' }).click();
+    await stage.confirm('Turn on');
+    await page.getByRole('button', { name: 'Turn off' }).waitFor();
+    assert.equal((await policy()).protectsContent, true);
+
+    await request('admin', 'people.addDomain', { domain: 'own.example', reason: 'own' });
+    const [own] = await requests('own');
+    await callAs('carl', 'approvals.decide', { id: own!.id, decision: 'approve', reason: 'agreed' });
+    const device = { name: 'scanner', settings: { senders: [ANNA], note: '<b>a</b>: $t(cancel)' } };
+    await request('carl', 'devices.add', { ...device, reason: 'several' });
+    const route = { domain: 'example.org', host: 'mx.example.net', tls: 'verified' };
+    const entries = [{ name: 'send.routes', value: JSON.stringify([route]) }];
+    await request('carl', 'settings.changeNetwork', { entries, reason: 'several' });
     await page.reload();
     await page.getByLabel('Select all').check();
     await page.getByRole('button', { name: 'Approve selected' }).click();
     const values = page.getByRole('dialog').getByRole('definition');
     await values.first().waitFor();
-    assert.deepEqual(
-      (await values.allInnerTexts()).slice(0, 3).map((value) => value.replace(/\s+/g, ' ')),
-      [
-        '<b>a</b>: $t(cancel)',
-        'Before Domain: example.org Host: mail.example.org TLS: verify',
-        'After Domain: example.org Host: mx.example.net Sign in: Password: (hidden) User: relay TLS: verify',
-      ],
-    );
+    const shown = (await values.allInnerTexts()).join(' ').replace(/\s+/g, ' ');
+    assert.match(shown, /Before .*Host: 127\.0\.0\.1 .*After .*Host: mx\.example\.net/);
+    assert.ok(shown.includes('<b>a</b>: $t(cancel)'), shown);
     await page.setViewportSize(PHONE);
     await stage.accessible('approving several changes');
     await stage.fitsWidth('approving several changes');
@@ -152,35 +193,15 @@ describe('the approvals page', () => {
     await stage.confirm('Approve all');
     await page.getByRole('button', { name: 'Apply', exact: true }).click();
     await page.getByText('1 change applied.').waitFor();
-    assert.deepEqual(
-      web.state.approvals.rows.map(({ state }) => state),
-      ['approved', 'approved', 'used'],
-    );
+    assert.deepEqual([await states('several'), await states('own')], [['used', 'used'], ['used']]);
     await stage.fitsWidth('content protection');
     await stage.shot('content protection');
-    await page.getByRole('button', { name: 'Turn on' }).click();
-    await stage.confirm('Turn on');
-    await page.getByRole('button', { name: 'Turn off' }).waitFor();
-    assert.equal(web.state.approvals.protectsContent, true);
   });
 
   it('applies a change on approval, and shows its fields in the language of the approver', async () => {
-    const change = describeChange(
-      {},
-      { delegate: 'emil@example.org', untilMs: Date.UTC(2027, 2, 31, 12), withPrivate: true },
-    );
-    const about = { procedure: 'deputies.appoint', change };
-    const row = {
-      ...web.state.approvals.rows[0]!,
-      id: 'd',
-      act: 'appoint-delegate',
-      about,
-      decision: null,
-    } as const;
-    web.state.approvals.rows = [
-      { ...row, askedBy: 'operator/anna', state: 'waiting', mayApprove: true, isStored: true },
-    ];
-    await web.addOperator('anna', ['administrator']);
+    const period = { fromMs: Date.now(), untilMs: Date.now() + 30 * 86_400_000 };
+    const delegation = { address: ANNA, deputy: 'ben@example.org', ...period, withPrivate: true };
+    await request('carl', 'deputies.appoint', { ...delegation, reason: 'on leave' });
     await page.setViewportSize(DESK);
     await page.reload();
     await page.getByLabel('Language').selectOption('de');
@@ -188,16 +209,24 @@ describe('the approvals page', () => {
     const dialog = page.getByRole('dialog');
     await dialog.getByLabel('Änderung sofort anwenden').waitFor();
     assert.deepEqual(await dialog.getByRole('term').allInnerTexts(), [
+      'Abwesender Benutzer',
       'Vertretung',
+      'Von',
       'Bis',
-      'Mit privaten Nachrichten',
+      'Private Nachrichten',
+      'Zustellung an',
     ]);
-    assert.match((await dialog.getByRole('definition').allInnerTexts()).join(' '), /31\.03\.2027.* ja$/);
+    assert.match(
+      (await dialog.getByRole('definition').allInnerTexts()).join(' '),
+      /\d\d\.\d\d\.\d{4}.* eingeschlossen/,
+    );
     await stage.shot('approving in German');
     await dialog.getByRole('textbox').fill('abgesprochen');
     await dialog.getByRole('button', { name: 'Genehmigen' }).click();
     await page.getByText('1 Änderung angewendet.').waitFor();
-    assert.equal(web.state.approvals.rows[0]?.state, 'used');
+    assert.partialDeepStrictEqual(await web.admin.query('deputies.list'), [
+      { address: ANNA, deputy: 'ben@example.org' },
+    ]);
     await page.getByLabel('Sprache').selectOption('en');
   });
 
@@ -206,15 +235,15 @@ describe('the approvals page', () => {
     after.rules
       .find(({ name }) => name === 'Incoming')
       ?.passes[0]?.actions.push({ do: 'forward', to: ['eve@example.org'], instead: false });
-    const about = { draft: '11', change: describeRuleChange(DEFAULT_RULE_SET, after) };
-    const row = web.state.approvals.rows[0]!;
-    web.state.approvals.rows = [
-      { ...row, act: 'publish-rules', about, state: 'waiting', decision: null, mayApprove: true },
-    ];
+    await saveDraft(web, after);
+    await request('carl', 'policy.publish', {
+      version: (await policyState(web)).version,
+      reason: 'a copy for Eve',
+    });
     await page.setViewportSize(DESK);
     await page.reload();
     const expected = /New recipient of mail.*eve@example\.org.*Before.*After.*forward/s;
-    await page.getByRole('cell', { name: row.reason }).click();
+    await page.getByRole('cell', { name: 'a copy for Eve' }).click();
     assert.match(await page.locator('dl').innerText(), expected);
     await page.keyboard.press('Escape');
     await page.getByRole('table').getByRole('button', { name: 'Approve', exact: true }).click();
@@ -226,8 +255,7 @@ describe('the approvals page', () => {
   });
 
   it('shows that change in German, and breaks no word of an action', async () => {
-    const [rules] = web.state.approvals.rows;
-    web.state.approvals.rows = [rules!, { ...rules!, id: 'e', act: 'change-system', about: {} }];
+    await request('carl', 'upgrade.begin', { version: '9.1.0', reason: 'new release' });
     await page.setViewportSize(DESK);
     await page.reload();
     await page.getByLabel('Language').selectOption('de');

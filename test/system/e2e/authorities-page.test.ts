@@ -3,9 +3,18 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import type { OutstandingRevocation } from '#node/admin/features/pki/authorities/issuers-service.ts';
+import type { SharedKeys } from '#node/admin/features/pki/domain-keys/domain-keys-service.ts';
+import { savedOctets } from '#test/support/e2e/browser.ts';
+import { ANNA, addSmimeKeys, addUsers } from '#test/support/node/admin/server/seed.ts';
+import { DIGICERT, digicertServer } from '#test/support/node/pki/ca/digicert-server.ts';
+import { EST_USER, type EstServer, estServer } from '#test/support/node/pki/ca/est-server.ts';
+import type { VendorServer } from '#test/support/node/pki/ca/vendor-server.ts';
+import { softHsm } from '#test/support/node/pki/hsm/softhsm.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
 
@@ -13,12 +22,27 @@ describe('the internal CA page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
+  let est: EstServer;
+  let digicert: VendorServer;
+  const hsm = softHsm();
   before(async () => {
-    stage = await pageStage();
+    stage = await pageStage({ settings: { hsm: hsm.makeToken('gateway').settings } });
     ({ page, web } = stage);
+    [est, digicert] = await Promise.all([estServer(), digicertServer()]);
+    const { exchange } = web.network;
+    web.network.exchange = (request) => {
+      const { hostname, pathname, search } = new URL(request.url);
+      const { url, trust } = hostname === 'ca.example' ? est : digicert;
+      return exchange({ ...request, url: new URL(pathname + search, url).href, trust });
+    };
+    await addUsers(web);
+    for (const owner of [ANNA, 'ben@example.org', 'example.org']) await addSmimeKeys(web, owner);
     await stage.signIn();
   });
-  after(() => stage?.dispose());
+  after(async () => {
+    await Promise.all([stage?.dispose(), est?.close(), digicert?.close()]);
+    hsm.remove();
+  });
 
   it('shows the issuing CA and creates its successor with a reason', async () => {
     await page.goto(`${web.url}/certificates`);
@@ -28,28 +52,31 @@ describe('the internal CA page', () => {
     await page.getByLabel('Reason').fill('the old one ends');
     await stage.accessible('new issuing authority');
     await page.getByRole('dialog').getByRole('button', { name: 'New issuing CA' }).click();
-    await page.getByText('Example Mail CA Issuing 2').waitFor();
-    const { name, by } = web.state.commands.at(-1) ?? {};
-    assert.deepEqual([name, by?.reason], ['create people', 'the old one ends']);
+    await page.getByText('Example Mail CA Issuing 2').first().waitFor();
+    assert.equal((await web.lastChange())?.reason, 'the old one ends');
   });
 
   it("shows a mail domain's keys, exports their public part, and replaces or retires them", async () => {
     await page.getByText('Domain and company keys').waitFor();
     const download = page.waitForEvent('download');
-    await page.getByRole('button', { name: 'Download public key: S/MIME, example.org' }).click();
+    await page.getByRole('button', { name: 'Download public key: S/MIME, example.org' }).first().click();
     await download;
-    for (const [button, action, command] of [
-      ['Generate new S/MIME keys', 'Generate keys', 'renew smime of example.org'],
-      ['Generate OpenPGP keys', 'Generate keys', 'renew openpgp of example.org'],
-      ['Retire', 'Retire', 'retire example.org'],
+    const domainKeys = async () => (await web.admin.query<SharedKeys>('domainKeys.list')).domains[0]!.keys;
+    const [first] = await domainKeys();
+    for (const [button, action, expected] of [
+      ['Generate new S/MIME keys', 'Generate keys', ['smime']],
+      ['Generate OpenPGP keys', 'Generate keys', ['smime', 'openpgp']],
+      ['Retire', 'Retire', []],
     ] as const) {
       await page.getByRole('button', { name: 'Actions for example.org' }).click();
       await page.getByRole('menuitem', { name: button, exact: true }).click();
       await page.getByLabel('Reason').fill('a new partner');
-      await stage.accessible(command);
+      await stage.accessible(button);
       await page.getByRole('dialog').getByRole('button', { name: action, exact: true }).click();
       await page.getByRole('dialog').waitFor({ state: 'hidden' });
-      assert.equal(web.state.commands.at(-1)?.name, command);
+      const keys = await domainKeys();
+      assert.deepEqual([...new Set(keys.map(({ technology }) => technology))], expected);
+      assert.notEqual(keys[0]?.id, first!.id);
     }
   });
 
@@ -61,7 +88,11 @@ describe('the internal CA page', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Export to file' }).click();
     assert.equal((await download).suggestedFilename(), 'root-key.p12');
     await page.getByRole('button', { name: 'Remove from gateways' }).click();
-    const file = { name: 'root-key.p12', mimeType: 'application/x-pkcs12', buffer: Buffer.from('key') };
+    const file = {
+      name: 'root-key.p12',
+      mimeType: 'application/x-pkcs12',
+      buffer: await savedOctets(await download),
+    };
     await page.locator('input[type=file]').setInputFiles(file);
     await page.getByLabel('File password').fill('for the safe');
     await page.getByLabel('Reason').fill('it is in the safe');
@@ -78,7 +109,25 @@ describe('the internal CA page', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Request CA certificate' }).click();
     assert.equal((await download).suggestedFilename(), 'issuing-ca.csr');
     await page.getByRole('button', { name: 'Install CA certificate' }).click();
-    const file = { name: 'ca.p7b', mimeType: 'application/pkcs7-mime', buffer: Buffer.from('x') };
+    const extensions = ['basicConstraints=critical,CA:TRUE', 'keyUsage=critical,keyCertSign,cRLSign'].flatMap(
+      (line) => ['-addext', line],
+    );
+    const sign = [
+      'req',
+      '-x509',
+      '-in',
+      'ca.csr',
+      '-CA',
+      'root.pem',
+      '-CAkey',
+      'root.key',
+      '-days',
+      '29',
+      ...extensions,
+    ];
+    est.run(['req', '-out', 'ca.csr'], await savedOctets(await download));
+    const buffer = Buffer.concat([est.run(sign), est.root]);
+    const file = { name: 'ca.pem', mimeType: 'text/plain', buffer };
     await page.locator('input[type=file]').setInputFiles(file);
     await page.getByLabel('Reason').fill('signed today');
     await page.getByRole('dialog').getByRole('button', { name: 'Install CA certificate' }).click();
@@ -107,19 +156,24 @@ describe('the internal CA page', () => {
     // Not the reason field below it, or the fields above would be out of sight on a phone.
     await page.getByRole('dialog').locator('input[type=url]:focus').waitFor();
     await page.getByLabel('Server URL').fill('https://ca.example/.well-known/est/mail');
-    await page.getByLabel('Username').fill('gateway');
-    await page.getByRole('textbox', { name: 'Password' }).fill('correct horse');
+    await page.getByLabel('Username').fill(EST_USER.name);
+    await page.getByRole('textbox', { name: 'Password' }).fill(EST_USER.password);
     await page.getByLabel('Reason').fill('contract 12');
     await stage.accessible('connect a CA');
     await stage.shot('connect a CA');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
-    await page.getByRole('row', { name: /est\/mail 12 1 / }).waitFor();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    assert.partialDeepStrictEqual(await web.admin.change('issuers.request', { address: ANNA }), {
+      kind: 'issued',
+    });
+    est.answerWith(() => ({ status: 202, headers: { 'retry-after': '3600' } }));
     await page.getByRole('button', { name: 'Request certificate', exact: true }).click();
-    await page.getByLabel('User’s address').fill('alice@example.org');
+    await page.getByLabel('User’s address').fill('ben@example.org');
     await page.getByLabel('Reason').fill('does it work?');
     await page.getByRole('dialog').getByRole('button', { name: 'Request certificate', exact: true }).click();
     await page.getByText('The request is pending at the CA.').waitFor();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
+    await page.getByRole('row', { name: /est\/mail 1 1 / }).waitFor();
     await stage.accessible('a connected CA');
     await stage.shot('a connected CA');
     await page.getByRole('button', { name: 'Connect CA' }).click();
@@ -139,45 +193,59 @@ describe('the internal CA page', () => {
     await stage.accessible('connect a CA by SCEP');
     await stage.shot('connect a CA by SCEP');
     await page.getByRole('combobox', { name: 'Protocol' }).selectOption('digicert');
-    await page.getByRole('textbox', { name: 'API key' }).fill('BQ7KEY');
+    await page.getByRole('textbox', { name: 'API key' }).fill(DIGICERT.apiKey);
     await page.getByRole('button', { name: 'Test connection' }).click();
     await page.getByText('The CA accepted the API key.').waitFor();
     await stage.shot('connect DigiCert');
-    await page
-      .getByRole('combobox', { name: 'Product' })
-      .selectOption({ label: 'Secure Email for Individual' });
-    await page.getByText('This will place 120 orders').scrollIntoViewIfNeeded();
+    await page.getByRole('combobox', { name: 'Product' }).selectOption('secure_email_mailbox');
+    await page.getByText(/This will place \d+ order/).scrollIntoViewIfNeeded();
     await stage.shot('the orders of a connection');
     await page.getByLabel('Reason').fill('contract 14');
     await stage.accessible('connect DigiCert');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('table', { name: 'External CA' }).getByText('https://www.digicert.com').click();
     await page.getByText('Product: secure_email_mailbox').waitFor();
-    await page.getByText('Orders this month: 13 of 100').waitFor();
+    await page.getByText('Orders this month: 2 of 100').waitFor();
     await page
       .getByText(/^Every sender, at first use · .*: Sign with the built-in CA · Revoke at the CA$/)
       .waitFor();
     await page.keyboard.press('Escape');
-    await page.getByText('1c9e07d2').scrollIntoViewIfNeeded();
+    const external = [...web.deps.models.certificates.withAddress(ANNA)].find(
+      ({ facts }) => facts.issuer.includes('Est Ltd') && facts.subject.includes('Somebody'),
+    );
+    await web.admin.change('certificates.revoke', {
+      id: `smime/${external?.facts.sha256}`,
+      why: 'keyCompromise',
+      reason: 'lost',
+    });
+    const [{ serial }] = await web.admin.query<[OutstandingRevocation]>('issuers.revocations');
+    await page.reload();
+    await page.getByText(serial).scrollIntoViewIfNeeded();
     await stage.shot('an outstanding revocation');
     await page.getByRole('button', { name: 'Mark as revoked' }).click();
     await page.getByLabel('Reason').fill('revoked in the portal');
     await page.getByRole('dialog').getByRole('button', { name: 'Mark as revoked' }).click();
-    await page.getByText('1c9e07d2').waitFor({ state: 'detached' });
+    await page.getByText(serial).waitFor({ state: 'detached' });
   });
 
   it('reissues all certificates, with progress and a pause', async () => {
+    await web.admin.change('issuers.remove', { domain: '*', reason: 'test' });
+    const profile = { validityDays: 90, key: 'p-256', certificates: 'two', organization: null };
+    await web.admin.change('issuance.setProfile', { domain: '*', profile });
+    await page.reload();
     await page.getByRole('button', { name: 'Reissue' }).click();
-    await page.getByText('412 users').waitFor();
+    await page.getByText('2 users').waitFor();
     await page.getByLabel('Reason').fill('an incident');
     await stage.accessible('issue anew');
     await stage.shot('issue anew');
     await page.getByRole('dialog').getByRole('button', { name: 'Reissue' }).click();
-    await page.getByText('150 of 412 users').waitFor();
+    await page.getByText('0 of 2 users').waitFor();
+    await addSmimeKeys(web, 'ben@example.org', true); // The job that reissues runs in `protect`.
+    await page.getByText('1 of 2 users').waitFor();
     await page.getByRole('button', { name: 'Pause' }).click();
     await page.getByLabel('Reason').fill('too much load');
     await page.getByRole('dialog').getByRole('button', { name: 'Pause' }).click();
-    await page.getByText('Paused: 150 of 412').waitFor();
+    await page.getByText('Paused: 1 of 2').waitFor();
     await stage.accessible('issued anew');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     await stage.shot('issued anew');
@@ -189,7 +257,12 @@ describe('the internal CA page', () => {
     await stage.shot('keys in the module');
   });
 
-  it('previews a move of keys into the HSM, and reports how many were moved', async () => {
+  it('previews a move of keys into the HSM, and reports how many were moved', async (t) => {
+    const { plan } = web.services.residentKeys;
+    t.mock.method(web.services.residentKeys, 'plan', async (request: Parameters<typeof plan>[0]) => {
+      const [ready, other] = (await plan(request)).filter(({ problem }) => problem === null);
+      return [ready, { ...other, problem: 'the token lacks CKM_ECDSA' }];
+    });
     await page.getByRole('button', { name: 'Move keys into the HSM' }).click();
     const dialog = page.getByRole('dialog');
     await dialog.getByText('Ready: 1. Skipped: 1.').waitFor();

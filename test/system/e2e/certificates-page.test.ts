@@ -3,71 +3,105 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import type {
+  CertificateDetail,
+  Conflict,
+} from '#node/admin/features/pki/certificates/certificates-types.ts';
+import { refusal } from '#node/admin/server/api/service-deps.ts';
+import { savedOctets } from '#test/support/e2e/browser.ts';
+import { opensslAuthority } from '#test/support/gateway/openssl-authority.ts';
+import {
+  ANNA,
+  addLeasKey,
+  addPetrasCertificate,
+  addSmimeKeys,
+  addUsers,
+  importKeyFile,
+  PETRA,
+  partnerCertificate,
+  pemOf,
+  validFor,
+} from '#test/support/node/admin/server/seed.ts';
+import { eventually, sendSignedToAnna } from '#test/support/node/admin/server/seed-mail.ts';
+import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
+
+/** The first eight digits of a fingerprint, as the page groups them. */
+const grouped = (id: string): string => id.replace(/^(?:\w+\/)?(.{4})(.{4}).*/, '$1 $2');
 
 describe('the keys and certificates page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
+  let petra: string;
+  let lea: string;
+  let soon: string;
+  const files = serverFiles();
   before(async () => {
-    stage = await pageStage();
+    stage = await pageStage({
+      withMail: true,
+      settings: { receive: { tlsCertificate: files.path('ending.pem'), tlsKey: files.path('server.key') } },
+    });
     ({ page, web } = stage);
+    await addUsers(web);
+    await addSmimeKeys(web);
+    petra = await addPetrasCertificate(web);
+    lea = await addLeasKey(web);
     await stage.signIn();
   });
-  after(() => stage?.dispose());
+  after(async () => {
+    await stage?.dispose();
+    files.remove();
+  });
+  const detail = (id: string) => web.admin.query<CertificateDetail>('certificates.get', { id });
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const shot = (name: string): Promise<void> => stage.shot(name);
 
   it("asks for a file's password, shows the fingerprints to compare, imports it and reports each entry", async () => {
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('button', { name: 'Import' }).click();
-    const file = { name: 'petra.p12', mimeType: 'application/x-pkcs12', buffer: Buffer.from('x') };
+    const paul = partnerCertificate('paul@partner.example');
+    const input = pemOf(paul) + pemOf(partnerCertificate('nobody', { mail: undefined }));
+    const buffer = execFileSync('openssl', ['pkcs12', '-export', '-nokeys', '-passout', 'pass:geheim'], {
+      input,
+    });
+    const file = { name: 'petra.p12', mimeType: 'application/x-pkcs12', buffer };
     await page.locator('input[type=file]').setInputFiles(file);
     await page.getByLabel('Password for petra.p12').fill('geheim');
     await page.keyboard.press('Enter');
-    await page.getByText('1a1a 1a1a').waitFor();
+    await page.getByText(grouped(paul.certificate.sha256)).waitFor();
     await accessible('import to compare');
     await shot('import to compare');
     await page.getByLabel('How did you verify them?').fill('by telephone');
     await page.getByRole('button', { name: 'Confirm import' }).click();
-    await page.getByText('it names no mail address').waitFor();
+    await eventually('not imported', () => web.deps.models.certificates.get(paul.certificate.sha256));
+    await page.getByText('no email address').first().waitFor();
     await accessible('import');
     await shot('import');
     await page.keyboard.press('Escape');
   });
 
   it('omits fields that a certificate does not have', async () => {
-    const [any] = web.state.certificates.values();
-    const server = {
-      id: `smime/${'5e'.repeat(32)}`,
-      addresses: [],
-      name: 'CN=gateway.example.org',
-      usage: [],
-    };
-    web.state.certificates.set(server.id, { ...any!, ...server });
+    await web.admin.change('devices.add', { name: 'scanner', settings: { senders: [ANNA] } });
+    await web.admin.change('devices.issueCertificate', { name: 'scanner' });
     await page.goto(`${web.url}/certificates`);
-    const cells = page.getByRole('row', { name: 'gateway.example.org' }).getByRole('cell');
+    const cells = page.getByRole('row', { name: 'gateway.example.org' }).first().getByRole('cell');
     await cells.first().waitFor();
     assert.deepEqual((await cells.allTextContents()).slice(1, 4), [
-      'gateway.example.org',
+      'scanner.devices.gateway.example.org',
       'S/MIME certificate',
       '',
     ]);
-    web.state.certificates.delete(server.id);
   });
 
   it('warns of a certificate that expires in nine days, and sorts on the server', async () => {
-    const usable = [...web.state.certificates.values()].find((row) => row.usable && row.kind === 'partner')!;
-    const soon = {
-      id: `smime/${'6e'.repeat(32)}`,
-      addresses: ['soon@partner.example'],
-      notAfterMs: Date.now() + 9 * 86_400_000,
-    };
-    web.state.certificates.set(soon.id, { ...usable, ...soon });
+    soon = await importKeyFile(web, pemOf(partnerCertificate('soon@partner.example', validFor(9))));
     await page.reload();
     const badge = page.getByRole('row', { name: 'soon@partner.example' }).getByText('expires in 9 days');
     assert.equal(await badge.getAttribute('data-tone'), 'warn');
@@ -80,7 +114,7 @@ describe('the keys and certificates page', () => {
     await sorted;
   });
 
-  it('exports a selection, and reports which of its rows could not be distrusted', async () => {
+  it('exports a selection, and reports which of its rows could not be distrusted', async (t) => {
     await page.getByRole('checkbox', { name: 'soon@partner.example' }).check();
     await page.getByRole('checkbox', { name: 'petra@partner.example' }).first().check();
     const selection = page.getByRole('region', { name: 'Selection' });
@@ -88,15 +122,21 @@ describe('the keys and certificates page', () => {
     await selection.getByRole('button', { name: 'Export' }).click();
     assert.equal((await download).suggestedFilename(), 'certificates.pem');
     await selection.getByRole('button', { name: 'Distrust' }).click();
-    await page.getByRole('dialog').getByText('6e6e 6e6e').waitFor();
-    const before = new Map(web.state.certificates);
-    web.state.certificates.delete(`smime/${'6e'.repeat(32)}`);
+    await page.getByRole('dialog').getByText(grouped(soon)).waitFor();
+    const { setTrust } = web.services.certificates;
+    t.mock.method(web.services.certificates, 'setTrust', (...[request, by]: Parameters<typeof setTrust>) =>
+      request.id === soon ? Promise.reject(refusal('unknown')) : setTrust(request, by),
+    );
     await stage.confirm('Distrust');
     await page.getByText(/^1 of 2 done\. soon@partner\.example/).waitFor();
-    for (const id of web.state.certificates.keys()) web.state.certificates.set(id, before.get(id)!);
+    assert.equal((await detail(petra)).trust, 'distrusted');
+    await web.admin.change('certificates.setTrust', { id: petra, trust: 'trusted', reason: 'test' });
   });
 
   it('lists what needs an operator first, and folds away what renews itself', async () => {
+    const profile = { validityDays: 90, key: 'p-256', certificates: 'two', organization: null };
+    await web.admin.change('issuance.setProfile', { domain: 'example.org', profile });
+    await addSmimeKeys(web, 'ben@example.org');
     await page.goto(`${web.url}/certificates/ending`);
     await page
       .getByRole('table', { name: 'Needs your attention' })
@@ -111,33 +151,34 @@ describe('the keys and certificates page', () => {
   });
 
   it('changes trust with a reason, and downloads an export', async () => {
-    await page.goto(`${web.url}/certificates/openpgp/${'4d'.repeat(20)}`);
+    await web.admin.change('certificates.setTrust', { id: lea, trust: 'distrusted', reason: 'test' });
+    await page.goto(`${web.url}/certificates/${lea}`);
     await page.getByRole('button', { name: 'Trust', exact: true }).click();
     await page.getByLabel('Reason').fill('fingerprint compared');
     await page.getByRole('dialog').getByRole('button', { name: 'Trust' }).click();
-    await page.getByText('in use').waitFor();
+    await page.getByText('in use').first().waitFor();
     await page.getByRole('button', { name: 'Export' }).click();
     await page.getByRole('menuitem', { name: 'OpenPGP, ASCII-armoured' }).waitFor();
     await accessible('export menu');
     const download = page.waitForEvent('download');
     await page.getByRole('menuitem', { name: 'OpenPGP, ASCII-armoured' }).click();
-    assert.equal((await download).suggestedFilename(), 'c.openpgp-armored');
+    assert.match((await savedOctets(await download)).toString(), /^-----BEGIN PGP PUBLIC KEY BLOCK/);
   });
 
   it('assigns a key to a whole domain that it does not name', async () => {
-    await page.goto(`${web.url}/certificates/openpgp/${'4d'.repeat(20)}`);
+    await page.goto(`${web.url}/certificates/${lea}`);
     await page.getByRole('button', { name: 'Assign to address or domain' }).click();
     await page.getByLabel('Address, or a domain for all its addresses').fill('partner.example');
     await page.getByLabel('Reason').fill('their gateway opens for all');
     await accessible('assign');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    const { name, by } = web.state.commands.at(-1) ?? {};
-    assert.deepEqual([name, by?.reason], ['assign partner.example', 'their gateway opens for all']);
+    assert.deepEqual((await detail(lea)).reach.assignedTo, ['partner.example']);
+    assert.equal((await web.lastChange())?.reason, 'their gateway opens for all');
   });
 
   it('sets the algorithms and message format for an external user', async () => {
-    await page.goto(`${web.url}/certificates/smime/${'1a'.repeat(32)}`);
+    await page.goto(`${web.url}/certificates/${petra}`);
     await page.getByRole('button', { name: 'Choose algorithms' }).click();
     await page.getByRole('combobox', { name: 'Profile' }).selectOption({ label: 'Post-quantum' });
     await page.getByRole('combobox', { name: 'Signature format' }).selectOption({ label: 'opaque-signed' });
@@ -146,15 +187,29 @@ describe('the keys and certificates page', () => {
     await shot('algorithms');
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    assert.equal(web.state.commands.at(-1)?.name, 'profile post-quantum');
+    assert.partialDeepStrictEqual((await detail(petra)).abilities, [
+      { profile: 'post-quantum', form: { signForm: 'opaque' } },
+    ]);
   });
 
-  it('shows a new certificate next to the one in use, and takes the decision there', async () => {
+  it('shows a new certificate next to the one in use, and takes the decision there', async (t) => {
+    const trusted = opensslAuthority('Partner GmbH');
+    const unknown = opensslAuthority('Stranger Ltd');
+    t.after(trusted.remove);
+    t.after(unknown.remove);
+    const id = await importKeyFile(web, trusted.root.toString());
+    await web.admin.change('certificates.setTrust', { id, trust: 'trusted', reason: 'test' });
+    await sendSignedToAnna(web, unknown, 'sam@stranger.example');
+    await sendSignedToAnna(web, trusted, PETRA);
+    const { came } = await eventually(
+      'no conflict',
+      async () => (await web.admin.query<{ rows: Conflict[] }>('certificates.conflicts', {})).rows[0],
+    );
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Review now' }).click();
     await page.getByRole('table', { name: 'Unknown CAs seen in signed mail' }).waitFor();
     await page.getByRole('button', { name: 'petra@partner.example' }).click();
-    await page.getByRole('dialog').getByText('5f5f 5f5f 5f5f').waitFor();
+    await page.getByRole('dialog').getByText(grouped(came.id)).waitFor();
     await stage.check('conflict');
     await page.keyboard.press('Escape');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
@@ -162,29 +217,28 @@ describe('the keys and certificates page', () => {
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('conflicts');
     await page.setViewportSize(DESK);
-    await page
-      .getByRole('row', { name: 'lea@liberty.example' })
-      .getByRole('button', { name: 'Use new key' })
-      .click();
+    await page.getByRole('row', { name: PETRA }).getByRole('button', { name: 'Use new key' }).click();
     await page.getByLabel('Reason').fill('she read it out to me');
     await page.getByRole('dialog').getByRole('button', { name: 'Trust' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    assert.equal(web.state.commands.at(-1)?.name, 'trust trusted');
+    assert.equal((await detail(came.id)).trust, 'trusted');
   });
 
   it('finds the keys of a former user, and exports those that are hers alone', async () => {
+    await addSmimeKeys(web, 'example.org');
+    await web.admin.change('certificates.createKeys', { address: ANNA, technology: 'openpgp' });
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Recover keys' }).click();
     await page.getByLabel('User’s address').fill('anna@example.org');
     await page.keyboard.press('Enter');
-    await page.getByText('Decrypts mail for everyone in the domain').waitFor();
+    await page.getByText('Decrypts mail for everyone in the domain').first().waitFor();
     await stage.check('recovery');
-    await page.getByRole('button', { name: 'Export 4 keys …' }).click();
+    await page.getByRole('button', { name: 'Export 2 keys …' }).click();
     await page.getByLabel('File password').fill('a long password');
     await page.getByLabel('Reason').fill('she has left');
     const download = page.waitForEvent('download');
     await page.getByRole('button', { name: 'Download' }).click();
-    assert.equal((await download).suggestedFilename(), 'keys.zip');
+    assert.match((await download).suggestedFilename(), /\.zip$/);
   });
 
   it('causes no browser errors but the one failed decision', () => {

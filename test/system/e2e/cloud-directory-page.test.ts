@@ -3,29 +3,39 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
-import { after, before, it } from 'node:test';
+import { after, before, it, mock } from 'node:test';
 import type { DirectorySettings } from '#domain/users/directories.ts';
-import { demoDirectories } from '../../support/node/admin/server/demo-directories.ts';
+import {
+  CLIENT_ID,
+  type CloudDirectoryServer,
+  cloudDirectoryServer,
+} from '#test/support/node/admin/features/users/cloud-directory-server.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
 
-const CLIENT_ID = '00001111-aaaa-2222-bbbb-3333cccc4444';
 const saved: DirectorySettings['cloud'][] = [];
 let stage: PageStage;
+let cloud: CloudDirectoryServer;
 
 before(async () => {
-  const demo = demoDirectories(() => {});
-  const set: typeof demo.set = (input, by) => {
-    saved.push(input.settings.cloud);
-    return demo.set(input, by);
-  };
-  stage = await pageStage({ directories: { ...demo, set } });
+  [stage, cloud] = await Promise.all([pageStage(), cloudDirectoryServer()]);
+  cloud.users = ['anna', 'bert'].map((id) => ({ id, mail: `${id}@example.org` }));
+  cloud.groups = ['anna', 'bert'].map((member) => ({ id: `of-${member}`, name: 'Board', members: [member] }));
+  const { directories } = stage.web.services;
+  const { set } = directories;
+  // The form has no fields for other endpoints than those of Microsoft and Google.
+  mock.method(directories, 'set', (...[{ settings }, by]: Parameters<typeof set>) => {
+    saved.push(settings.cloud);
+    const local = { ...settings.cloud!, signInUrl: cloud.url, apiUrl: cloud.url };
+    return set({ settings: { ...settings, cloud: local, authority: cloud.trust } }, by);
+  });
   await stage.signIn();
   await stage.page.goto(`${stage.web.url}/people/directories`);
   await stage.page.setViewportSize({ ...PHONE, height: 1200 });
   await stage.page.emulateMedia({ colorScheme: 'dark' });
 });
-after(() => stage?.dispose());
+after(() => Promise.all([stage?.dispose(), cloud?.close()]));
 
 const dialog = () => stage.page.getByRole('dialog');
 const press = (name: string) => dialog().getByRole('button', { name, exact: true }).click();
@@ -53,11 +63,11 @@ it('Entra ID is connected with a client secret and its expiry date', async () =>
   await dialog().getByLabel('Application (client) ID').fill(CLIENT_ID);
   assert.ok(await dialog().getByRole('button', { name: 'Next' }).isDisabled(), 'the secret is missing');
   await dialog().getByLabel('Expiry date').fill('2099-03-31');
-  await dialog().getByLabel('Client secret').first().fill('a~secret');
+  await dialog().getByLabel('Client secret').first().fill(cloud.clientSecret);
   await finish('entra');
   assert.deepEqual(saved.pop(), {
     ...{ provider: 'entra', tenant: 'clinic.onmicrosoft.com', clientId: CLIENT_ID, readsMailboxes: true },
-    ...{ secret: 'a~secret', expiresOn: '2099-03-31', signInUrl: '', apiUrl: '' },
+    ...{ secret: cloud.clientSecret, expiresOn: '2099-03-31', signInUrl: '', apiUrl: '' },
   });
   await stage.page.getByText('credentials valid until 2099-03-31').waitFor();
 });
@@ -65,10 +75,10 @@ it('Entra ID is connected with a client secret and its expiry date', async () =>
 it('Google Workspace is connected with a key file', async () => {
   await begin('Workspace', 'Google Workspace');
   await dialog().getByLabel('Administrator’s email address').fill('reader@example.org');
-  const file = { name: 'key.json', mimeType: 'application/json', buffer: Buffer.from('{"private_key":"k"}') };
+  const file = { name: 'key.json', mimeType: 'application/json', buffer: Buffer.from(cloud.googleKey) };
   await dialog().locator('input[type=file]').setInputFiles(file);
   await finish('google');
-  assert.equal(saved.pop()?.secret, '{"private_key":"k"}');
+  assert.equal(saved.pop()?.secret, cloud.googleKey);
   await stage.page.getByText('Google Workspace (reader@example.org)').waitFor();
   assert.deepEqual(stage.complaints, []);
 });

@@ -4,9 +4,17 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { cloudServerDecider, cloudServerStream } from '#domain/mail/cloud/cloud-server.ts';
+import { defaultHosts } from '#domain/mail/cloud-setup/default-hosts.ts';
+import { perform } from '#node/admin/server/api/service-deps.ts';
+import { ANNA, PETRA } from '#test/support/node/admin/server/seed.ts';
+import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
+import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
+import { append, traceMessage } from '#test/support/node/admin/server/tracked-messages.ts';
 import { savedOctets } from '../../support/e2e/browser.ts';
 import { DESK, NARROW, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
@@ -16,6 +24,18 @@ describe('the cloud mail servers page', () => {
   before(async () => {
     stage = await pageStage();
     ({ page } = stage);
+    const { admin } = stage.web;
+    for (const domain of ['school.example', 'branch.example'])
+      await admin.change('people.addDomain', { domain });
+    const add = (name: string, kind: 'exchange-online' | 'google-workspace', domain: string, more = {}) =>
+      admin.change('cloud.add', {
+        name,
+        settings: { kind, domains: [domain], ...defaultHosts(kind, domain), ...more },
+      });
+    await add('office', 'exchange-online', 'example.org', {
+      tenantId: 'b32d39e2-3702-4ff5-9628-31358774c091',
+    });
+    await add('school', 'google-workspace', 'school.example');
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -33,19 +53,21 @@ describe('the cloud mail servers page', () => {
     await stage.shot('a new cloud server');
     await page.getByRole('button', { name: 'Next' }).click();
     await page.getByRole('heading', { name: 'branch', exact: true }).waitFor();
-    const [added] = stage.web.state.commands.slice(-1);
-    assert.equal(added?.name, 'add cloud server');
+    assert.deepEqual(stage.web.deps.models.cloudServers.get('branch')?.settings.domains, ['branch.example']);
   });
 
-  it('offers the script only once there is a certificate', async () => {
+  it('offers the script only once there is a certificate', async (t) => {
+    const files = serverFiles();
+    t.after(files.remove);
+    const buffer = Buffer.concat([files.read('server.pem'), files.read('server.key')]);
     await page.goto(`${stage.web.url}/mail-flow/cloud/office`);
     const script = page.getByRole('button', { name: 'Download script', exact: true });
     await script.waitFor();
     assert.equal(await script.isDisabled(), true);
     await page
       .locator('input[type=file]')
-      .setInputFiles({ name: 'gateway.pem', mimeType: 'text/plain', buffer: Buffer.from('PEM') });
-    await page.getByText('office.gateway.example.org, until').waitFor();
+      .setInputFiles({ name: 'gateway.pem', mimeType: 'text/plain', buffer });
+    await page.getByText('gateway.example.org, until').waitFor();
     const [download] = await Promise.all([page.waitForEvent('download'), script.click()]);
     assert.equal(download.suggestedFilename(), 'sealgate-office-connect.ps1');
     assert.match((await savedOctets(download)).toString(), /New-OutboundConnector/);
@@ -55,10 +77,44 @@ describe('the cloud mail servers page', () => {
     await stage.shot('a cloud server');
   });
 
-  it('shows the result of a test message, and what to do if it was rejected', async () => {
+  it('shows the result of a test message, and what to do if it was rejected', async (t) => {
+    const { web } = stage;
+    const host = 'example-org.mail.protection.outlook.com';
+    // The real one would connect to Microsoft.
+    t.mock.method(web.services.cloud, 'sendBounce', async () => {
+      await perform(
+        web.deps,
+        cloudServerDecider,
+        cloudServerStream('office'),
+        { type: 'PassCloudTest', test: 'bounce-in' },
+        web.by(),
+      );
+      return { taken: true, host, answer: '250 2.6.0 Queued' };
+    });
     await page.getByLabel('Sender address').fill('anna@example.org');
     await page.getByRole('button', { name: 'Find message' }).first().click();
     await page.getByText('Message not found yet').waitFor();
+    const spoolId = 'gateway-1.1.01JDC0A0000000000000000001';
+    traceMessage(web.layout.trace, {
+      spoolId,
+      atMs: Date.now(),
+      from: ANNA,
+      to: { [PETRA]: 'clear' },
+      cloud: 'office',
+      event: 'deferred',
+    });
+    const rejection = {
+      event: 'bounced',
+      nextHop: host,
+      reply: '550 5.7.64 TenantAttribution; Relay Access Denied SMTP',
+    };
+    append(web.layout.trace, 'send', {
+      ...journals.send[0],
+      ...rejection,
+      atMs: Date.now() + 1,
+      traceId: spoolId,
+      queueId: `${spoolId}.0.0123456789ab`,
+    });
     // The page keeps polling.
     await page.getByText('Exchange Online does not recognise the gateway').waitFor();
     await page.getByText('550 5.7.64 TenantAttribution').waitFor();
@@ -79,14 +135,15 @@ describe('the cloud mail servers page', () => {
   });
 
   it('rotates a secret token and drops the old one later', async () => {
+    const { outgoing } = await stage.web.services.cloud.words({ name: 'office' });
     await page.getByRole('button', { name: 'Show secrets' }).click();
-    await page.getByText('k3j4h5g6f7').waitFor();
+    await page.getByText(outgoing).waitFor();
     await stage.shot('secret words');
     await page.getByRole('button', { name: 'Rotate secret' }).first().click();
     await page.getByLabel('Reason').fill('somebody has left');
     await page.getByRole('dialog').getByRole('button', { name: 'Rotate secret' }).click();
     await page.getByRole('button', { name: 'Remove old secret' }).waitFor();
-    assert.equal(await page.getByText('k3j4h5g6f7').count(), 0);
+    assert.equal(await page.getByText(outgoing).count(), 0);
   });
 
   it('shows the Google settings with the values to copy', async () => {

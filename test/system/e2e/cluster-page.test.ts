@@ -11,8 +11,14 @@ import type { Page } from 'playwright-core';
 import { timeKeyOf } from '#node/admin/features/mail/messages/build-trace.ts';
 import { type MailParts, NO_PARTS } from '#node/admin/features/mail/messages/trace-records.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
-import { degraded, glanceOf, pairWithWitness, single } from '../../support/node/admin/server/demo-cluster.ts';
-import { healthy } from '../../support/node/admin/server/demo-ports.ts';
+import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
+import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
+import {
+  degraded,
+  glanceOf,
+  pairWithWitness,
+  single,
+} from '../../support/node/admin/server/fake-cluster/cluster-states.ts';
 import { PASSWORD, type RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { journals } from '../../support/node/admin/server/trace-fixture.ts';
 import { chooseFor, isOffered } from './member-menu.ts';
@@ -50,11 +56,13 @@ const IN_DARK = ['gateway-gone', 'no-majority'];
 
 describe('the cluster page', () => {
   let stage: PageStage;
+  let fake: FakeCluster;
   let page: Page;
   let web: RunningWeb;
   before(async () => {
-    stage = await pageStage({ mailbox: null });
+    stage = await pageStage();
     ({ page, web } = stage);
+    fake = fakeCluster(stage.web);
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -63,11 +71,11 @@ describe('the cluster page', () => {
   const shot = (name: string): Promise<void> => stage.shot(name);
 
   for (const [condition, cluster] of Object.entries(degraded)) {
-    it(`explains the condition: ${condition}`, async () => {
+    it(`explains the condition: ${condition}`, async (t) => {
       const { writable, reason } = cluster;
-      const log = { ...healthy.log!, writable, reason };
-      const status = { ...healthy, log, cluster: glanceOf(cluster), copies: COPIES };
-      Object.assign(web.state, { cluster, status });
+      const log = { ...(await web.services.status.status()).log!, writable, reason };
+      overrideStatus(t, web, { log, cluster: glanceOf(cluster), copies: COPIES });
+      fake.cluster = cluster;
       for (const [place, path] of [
         ['cluster', '/cluster'],
         ['overview', '/'],
@@ -78,15 +86,16 @@ describe('the cluster page', () => {
         await stage.check(`${place} ${condition}`);
         if (IN_DARK.includes(condition)) await stage.readableInDark(`${place} ${condition}`);
       }
-      Object.assign(web.state, { cluster: pairWithWitness, status: healthy });
+      fake.cluster = pairWithWitness;
     });
   }
 
-  it('does not call the cluster healthy while a disk is full or a clock is off', async () => {
+  it('does not call the cluster healthy while a disk is full or a clock is off', async (t) => {
     const [first, second, witness] = pairWithWitness.members;
     const unwell = { ...second!, refusal: 'disk-full', clockOffsetMs: 62 * 60_000 } as const;
     const cluster = { ...pairWithWitness, members: [first!, unwell, { ...witness!, clockOffsetMs: null }] };
-    Object.assign(web.state, { cluster, status: { ...healthy, cluster: glanceOf(cluster) } });
+    overrideStatus(t, web, { cluster: glanceOf(cluster) });
+    fake.cluster = cluster;
     for (const path of ['/cluster', '/']) {
       await page.goto(`${web.url}${path}`);
       await page.getByText('gw-2 is not accepting mail: its disk is full').waitFor();
@@ -94,7 +103,7 @@ describe('the cluster page', () => {
       assert.equal(await page.getByText('The cluster is healthy').count(), 0);
       await stage.check(`unwell ${path === '/' ? 'overview' : 'cluster'}`);
     }
-    Object.assign(web.state, { cluster: pairWithWitness, status: healthy });
+    fake.cluster = pairWithWitness;
   });
 
   it('shows the settings for mail servers and HAProxy', async () => {
@@ -107,19 +116,22 @@ describe('the cluster page', () => {
     await stage.readableInDark('cluster haproxy');
   });
 
-  it('names the gateways that have a message, and one that does not respond', async () => {
+  it('names the gateways that have a message, and one that does not respond', async (t) => {
     const spoolId = journals.receive[0]!.spoolId;
     const received = journals.receive[0] as unknown as NonNullable<MailParts['received']>;
-    web.state.queryGateways = async (question) => {
-      const mails = [{ spoolId, parts: { ...NO_PARTS, received } }];
-      const moments = question.ask === 'find' ? [timeKeyOf({ ...NO_PARTS, received }, spoolId)] : [];
-      const own = { of: null, moments: [], next: null, mails: [] };
-      return [
-        { node: 'gw-1-a', name: 'gw-1', sources: [own, { of: 'gw-2-b', moments, next: null, mails }] },
-        { node: 'gw-2-b', name: 'gw-2', sources: null },
-        { node: 'gw-3-c', name: 'gw-3', sources: null },
-      ];
-    };
+    const parts = { ...NO_PARTS, received };
+    t.mock.method(web.deps.gateways, 'self', () => ({ node: 'gw-1-a', name: 'gw-1' }));
+    t.mock.method(web.deps.others, 'trace', async (_node: string, query: string) => {
+      const moments = JSON.parse(query).ask === 'find' ? [timeKeyOf(parts, spoolId)] : [];
+      return JSON.stringify({
+        sources: [{ of: 'gw-2-b', moments, next: null, mails: [{ spoolId, parts }] }],
+      });
+    });
+    t.mock.method(web.deps.gateways, 'ask', async (query: (node: string, isOutdated: boolean) => unknown) => [
+      { node: 'gw-2-b', name: 'gw-2', answer: null },
+      { node: 'gw-3-c', name: 'gw-3', answer: null },
+      { node: 'gw-4-d', name: 'gw-4', answer: await query('gw-4-d', false) },
+    ]);
     for (const [name, path] of [
       ['mails-cluster', '/mails'],
       ['mail-cluster', `/mails/${spoolId}`],
@@ -130,11 +142,11 @@ describe('the cluster page', () => {
       await page.getByText('No response from gw-3').waitFor();
       await stage.check(name, NARROW);
     }
-    web.state.queryGateways = null;
   });
 
-  it('creates a cluster, and a token that is shown once', async () => {
-    web.state.cluster = single;
+  it('creates a cluster, and a token that is shown once', async (t) => {
+    t.mock.method(web.services.settings, 'initCluster', async () => null);
+    fake.cluster = single;
     await page.goto(`${web.url}/cluster`);
     await page.getByText('This gateway is standalone').waitFor();
     await page.getByText('sealgate demo pair').waitFor();
@@ -161,7 +173,7 @@ describe('the cluster page', () => {
     await page.getByText('sealgate cluster join 192.0.2.10:2528 SG1.').waitFor();
     await accessible('token');
     assert.deepEqual(
-      web.state.commands.slice(-2).map(({ name }) => name),
+      fake.commands.slice(-2).map(({ name }) => name),
       ['init', 'token gateway'],
     );
     await fitsWidth('token');
@@ -176,7 +188,7 @@ describe('the cluster page', () => {
   });
 
   it('removes a member once its name is typed, and shows the progress', async () => {
-    web.state.cluster = degraded['gateway-gone'];
+    fake.cluster = degraded['gateway-gone'];
     await page.setViewportSize(NARROW);
     await page.goto(`${web.url}/cluster`);
     await chooseFor(page, 'gw-3', 'Remove');
@@ -198,45 +210,45 @@ describe('the cluster page', () => {
     await page.goto(`${web.url}/cluster`);
     await page.getByText('gw-3 is draining').waitFor();
     await page.getByText('Reason: an old machine').waitFor();
-    web.state.drain = { ...web.state.drain, left: 0, handedOver: 5 };
+    fake.drain = { ...fake.drain, left: 0, handedOver: 5 };
     await page.getByText('gw-3 is no longer a member').waitFor();
-    const { name, by } = web.state.commands.at(-1)!;
+    const { name, by } = fake.commands.at(-1)!;
     assert.equal(`${name}: ${by.reason}`, 'take out gw-3-0000000a: an old machine');
     await page.setViewportSize(DESK);
-    web.state.cluster = pairWithWitness;
+    fake.cluster = pairWithWitness;
   });
 
   it('explains why a gateway did not leave, and cancels a pending removal', async () => {
     const cluster = degraded['gateway-gone'];
     const departure = { node: 'gw-3-0000000a', name: 'gw-3', aim: 'out', reason: 'old', sinceMs: 0 } as const;
     const givenUp = '2 messages are left, and nothing has moved for a minute';
-    web.state.drain = { ...web.state.drain, left: 2 };
-    web.state.cluster = { ...cluster, departure: { ...departure, givenUp } };
+    fake.drain = { ...fake.drain, left: 2 };
+    fake.cluster = { ...cluster, departure: { ...departure, givenUp } };
     await page.goto(`${web.url}/cluster`);
     await page.getByText('gw-3 is accepting mail again and remains').waitFor();
     await page.getByText(givenUp).waitFor();
     await accessible('given up');
-    web.state.cluster = { ...cluster, departure: { ...departure, givenUp: '' } };
+    fake.cluster = { ...cluster, departure: { ...departure, givenUp: '' } };
     await page.getByText('2 messages remaining,').waitFor();
     await page.getByRole('button', { name: 'Keep this gateway' }).click();
     await page.getByText('gw-3 is draining').waitFor({ state: 'detached' });
-    assert.equal(web.state.commands.at(-1)?.name, 'drain gw-3-0000000a ended');
-    web.state.cluster = pairWithWitness;
+    assert.equal(fake.commands.at(-1)?.name, 'drain gw-3-0000000a ended');
+    fake.cluster = pairWithWitness;
   });
 
   it('drains a gateway that remains a member', async () => {
-    web.state.cluster = pairWithWitness;
+    fake.cluster = pairWithWitness;
     await page.goto(`${web.url}/cluster`);
     await chooseFor(page, 'gw-2', 'Drain');
     await page.getByLabel('Reason').fill('new disk');
     await page.getByRole('dialog').getByRole('button', { name: 'Drain' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     assert.equal(await isOffered(page, 'gw-2', 'Drain'), false);
-    assert.equal(web.state.cluster.departure?.aim, 'empty');
+    assert.equal(fake.cluster.departure?.aim, 'empty');
   });
 
   it('recovers without the lost members once they are confirmed to be off', async () => {
-    web.state.cluster = degraded['no-majority'];
+    fake.cluster = degraded['no-majority'];
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Recover cluster' }).click();
     await page.getByRole('checkbox', { name: 'gw-2' }).check();
@@ -247,15 +259,16 @@ describe('the cluster page', () => {
     await stage.readableInDark('cluster-recover');
     await page.getByRole('dialog').getByRole('button', { name: 'Recover cluster' }).click();
     await page.getByText('Creating the new generation').first().waitFor();
-    const { name, by } = web.state.commands.at(-1)!;
+    const { name, by } = fake.commands.at(-1)!;
     assert.equal(`${name}: ${by.reason}`, 'recover gw-2-0000000a: fire in Hamburg');
-    web.state.cluster = pairWithWitness;
+    fake.cluster = pairWithWitness;
   });
 
   it('needs no members named if only the external database has lost its data, but requires a second administrator', async () => {
-    web.state.cluster = { ...degraded['changes-stopped'], external: 'https://etcd.example.org:2379' };
-    web.state.approvals.demandedFor = ['recover-cluster'];
+    fake.cluster = { ...degraded['changes-stopped'], external: 'https://etcd.example.org:2379' };
+
     await web.addOperator('sven', ['system-operator']);
+    await web.admin.change('approvals.setPolicy', { acts: ['recover-cluster'], reason: 'test' });
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Recover cluster' }).click();
     await page.getByText('select none').waitFor();
@@ -267,9 +280,9 @@ describe('the cluster page', () => {
     await shot('cluster-recover-second');
     await page.getByRole('dialog').getByRole('button', { name: 'Recover cluster' }).click();
     await page.getByText('Creating the new generation').first().waitFor();
-    assert.equal(web.state.commands.at(-1)?.name, 'recover ');
-    assert.match(web.state.commands.at(-1)!.by.reason, /agreed by operator\/sven/);
-    web.state.cluster = pairWithWitness;
+    assert.equal(fake.commands.at(-1)?.name, 'recover ');
+    assert.match(fake.commands.at(-1)!.by.reason, /agreed by operator\/sven/);
+    fake.cluster = pairWithWitness;
   });
 
   it('lists what is missing before the cluster key can be stored in HSMs, and moves it there', async () => {
@@ -284,7 +297,7 @@ describe('the cluster page', () => {
       { gateway: 'gw-3', trust: null },
     ];
     const surplus = [{ gateway: 'gw-2', sha256: '5d3c '.repeat(16).trim() }];
-    web.state.keyHome = { home: 'software', move: null, gateways, missing, surplus };
+    fake.keyHome = { home: 'software', move: null, gateways, missing, surplus };
     await page.setViewportSize(DESK);
     await page.goto(`${web.url}/cluster`);
     await page.getByText('sealgate hsm trust MIIBoj').waitFor();
@@ -296,14 +309,14 @@ describe('the cluster page', () => {
     await page.setViewportSize(NARROW);
     await fitsWidth('cluster key');
     await page.setViewportSize(DESK);
-    web.state.keyHome = { ...web.state.keyHome, missing: [] };
+    fake.keyHome = { ...fake.keyHome, missing: [] };
     await move.click();
     await page.getByLabel('Reason').fill('not on disk');
     await shot('cluster-key-dialog');
     await page.getByRole('dialog').getByRole('button', { name: 'Move into HSMs' }).click();
     await page.getByText('120 of 480').waitFor();
     await shot('cluster-key-moving');
-    const { by } = web.state.commands.find(({ name }) => name === 'move the cluster key: token')!;
+    const { by } = fake.commands.find(({ name }) => name === 'move the cluster key: token')!;
     assert.equal(by.reason, 'not on disk');
   });
 
@@ -314,15 +327,17 @@ describe('the cluster page', () => {
 
 describe('the cluster page in demo mode', () => {
   let stage: PageStage;
+  let fake: FakeCluster;
   before(async () => {
-    stage = await pageStage();
+    stage = await pageStage({ settings: { tryOut: true } });
+    fake = fakeCluster(stage.web);
     await stage.signIn();
   });
   after(() => stage?.dispose());
 
   it('leads with the command that shows a failover, and not with warnings', async () => {
     const { page, web } = stage;
-    web.state.cluster = single;
+    fake.cluster = single;
     await page.goto(`${web.url}/cluster`);
     await page.getByText('npm run pair').waitFor();
     const text = await page.getByRole('main').innerText();

@@ -3,9 +3,13 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { stringify } from 'yaml';
+import { journals } from '#test/support/node/admin/server/trace-fixture.ts';
+import { append } from '#test/support/node/admin/server/tracked-messages.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
@@ -16,6 +20,24 @@ describe('the connection rules page', () => {
   before(async () => {
     stage = await pageStage();
     ({ page, web } = stage);
+    const source = stringify([
+      {
+        name: 'Scanner in the hall',
+        peers: ['192.0.2.17'],
+        listeners: ['inside'],
+        senders: { allowed: ['scanner@example.org'] },
+        perMinute: { mails: 20 },
+      },
+      { name: 'Blocked network', peers: ['203.0.113.0/24'], connect: 'refuse' },
+    ]);
+    await web.admin.change('door.setRules', { source });
+    for (const spoolId of ['one', 'two', 'three'])
+      append(web.layout.trace, 'receive', {
+        ...journals.receive[0],
+        spoolId,
+        atMs: Date.now(),
+        peer: '192.0.2.10',
+      });
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -54,9 +76,10 @@ describe('the connection rules page', () => {
   it('moves a rule, keeps its other keys, and warns before rejecting recent senders', async () => {
     await page.getByRole('button', { name: 'Edit: Scanner in the hall' }).click();
     await field('Name').fill('Own mail server');
+    await field('Client IP addresses').fill('192.0.2.10');
     await page.getByLabel('Position').selectOption({ label: 'First' });
     await save();
-    await page.getByText('1204 messages from 192.0.2.10 on inside').waitFor();
+    await page.getByText('3 messages from 192.0.2.10 on inside').waitFor();
     await page.getByLabel('Save even though').check();
     await save();
     await page
@@ -70,7 +93,7 @@ describe('the connection rules page', () => {
   it('shows the replies that a client would get', async () => {
     await page.getByLabel('Client address').fill('203.0.113.9');
     await page.getByRole('button', { name: 'Test' }).click();
-    await page.getByText('Connection: 554 5.7.1 Access denied').waitFor();
+    await page.getByText('Connection: 554 5.7.1 Access denied').first().waitFor();
   });
 
   it('saves rules only after validation, and warns before locking out the internal mail server', async () => {
@@ -84,7 +107,7 @@ describe('the connection rules page', () => {
     assert.ok(await save.isDisabled());
     await dialog.getByLabel('Rules (YAML)').fill('- { name: Own mail server, connect: refuse }');
     await dialog.getByRole('button', { name: 'Check' }).click();
-    await dialog.getByText('1204 messages from 192.0.2.10 on inside').waitFor();
+    await dialog.getByText('3 messages from 192.0.2.10 on inside').waitFor();
     assert.ok(await save.isDisabled());
     await stage.accessible('connection rules');
     await stage.shot('connection rules');

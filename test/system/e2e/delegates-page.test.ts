@@ -1,11 +1,14 @@
 /** Delegates for absent users on the Users page. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { addUsers } from '#test/support/node/admin/server/seed.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 let stage: PageStage;
 before(async () => {
   stage = await pageStage();
+  await addUsers(stage.web);
   await stage.signIn();
 });
 after(() => stage?.dispose());

@@ -3,9 +3,14 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { deviceActivityPath } from '#node/mail/receive/devices/device-access.ts';
+import { openDeviceActivity } from '#node/mail/receive/devices/device-activity.ts';
+import { eventually } from '#test/support/node/admin/server/seed-mail.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
@@ -16,6 +21,16 @@ describe('the devices and relays page', () => {
   before(async () => {
     stage = await pageStage();
     ({ page, web } = stage);
+    await web.admin.change('devices.add', {
+      name: 'scanner-3',
+      settings: { senders: ['scanner@example.org'] },
+    });
+    await web.admin.change('devices.newPassword', { name: 'scanner-3' });
+    const activity = openDeviceActivity(deviceActivityPath(web.layout), web.deps.log);
+    activity.submitted('scanner-3', '10.0.0.9', 'password');
+    activity.refused({ peer: '10.0.0.17', device: null, why: 'old-tls', detail: '' });
+    await eventually('no activity file', () => existsSync(deviceActivityPath(web.layout)));
+    activity.close();
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -38,7 +53,7 @@ describe('the devices and relays page', () => {
     await line.getByRole('button', { name: 'Actions' }).click();
     await page.getByRole('menuitem', { name: 'New password' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'New password' }).click();
-    await page.getByText('kq7m-2xhd-f9wa-p3ce-7mzt').waitFor();
+    await page.getByText(/^(\w{4}-){4}\w{4}$/).waitFor();
     await stage.shot('device-password');
     await page.getByRole('dialog').locator('button', { hasText: 'Close' }).click();
     await line.getByText('password', { exact: true }).waitFor();

@@ -3,9 +3,11 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import type { DkimState } from '#node/admin/features/mail/dkim/dkim-service.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
@@ -16,6 +18,10 @@ describe('the DKIM and ARC page', () => {
   before(async () => {
     stage = await pageStage();
     ({ page, web } = stage);
+    for (const name of ['sealgate1', 'sealgate2']) {
+      await web.admin.change('dkim.make', { domain: 'example.org' });
+      await web.admin.change('dkim.use', { domain: 'example.org', name, unchecked: true });
+    }
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -26,7 +32,8 @@ describe('the DKIM and ARC page', () => {
     await dialog.getByRole('button', { name: action }).click();
     await dialog.waitFor({ state: 'detached' });
   };
-  const done = (): string[] => web.state.commands.map(({ name }) => name);
+  const state = () => web.admin.query<DkimState>('dkim.state');
+  const keys = async () => (await state()).domains[0]!.keys;
 
   it('shows which keys sign, and the DNS records of all keys', async () => {
     await page.getByRole('link', { name: 'Mail flow' }).click();
@@ -40,16 +47,20 @@ describe('the DKIM and ARC page', () => {
     await page.getByText('not active yet', { exact: true }).waitFor();
     await page.getByRole('button', { name: 'Check DNS' }).first().click();
     await page.getByText('not published yet').first().waitFor();
+    const { records } = (await keys()).at(-1)!;
+    web.network.dnsRecords = async (query) => ({
+      kind: 'ok',
+      records: records.filter(({ name }) => name === query.name).map(({ text }) => [text]),
+    });
     await page.getByRole('button', { name: 'Activate keys' }).first().click();
     await confirm('Activate keys');
     await page.getByText('not active yet', { exact: true }).waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'Revoke' }).last().click();
     await confirm('Revoke');
     await page.getByText('revoked', { exact: true }).waitFor();
-    const steps = ['make DKIM keys', 'use DKIM keys', 'revoke DKIM keys'];
     assert.deepEqual(
-      done().filter((name) => name.includes('DKIM')),
-      steps,
+      (await keys()).map(({ status }) => status),
+      ['revoked', 'former', 'signing'],
     );
   });
 
@@ -58,7 +69,7 @@ describe('the DKIM and ARC page', () => {
     await page.getByLabel('Sealed by').selectOption('example.org');
     await page.getByRole('button', { name: 'Save' }).click();
     await confirm('Save');
-    assert.ok(done().includes('choose mail checks'));
+    assert.partialDeepStrictEqual((await state()).checks, { listeners: 'all', sealer: 'example.org' });
     assert.deepEqual(stage.complaints, []);
   });
 });

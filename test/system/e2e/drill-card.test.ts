@@ -1,12 +1,16 @@
 /** The failover drill on the Cluster page, in a real browser. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 
 describe('the failover drill on the cluster page', () => {
   let stage: PageStage;
+  let fake: FakeCluster;
   before(async () => {
     stage = await pageStage();
+    fake = fakeCluster(stage.web);
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -23,7 +27,7 @@ describe('the failover drill on the cluster page', () => {
     await page.getByText('A real failure').scrollIntoViewIfNeeded();
     await stage.check('drill-card', NARROW);
     await stage.readableInDark('drill-card');
-    assert.equal(web.state.commands.at(-1)?.name, 'failover drill');
+    assert.equal(fake.commands.at(-1)?.name, 'failover drill');
     assert.deepEqual(stage.complaints, []);
   });
 });

@@ -3,9 +3,11 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { addSmimeKeys } from '#test/support/node/admin/server/seed.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the admin UI', () => {
@@ -19,12 +21,16 @@ describe('the admin UI', () => {
   after(() => stage?.dispose());
 
   it('erases an address only after it is typed, and provides the erasure statement', async () => {
-    const bob = 'bob@partner.example';
+    const bob = 'bob@example.org';
+    await stage.web.admin.change('people.enroll', { address: bob, name: 'Bob' });
+    await addSmimeKeys(stage.web, bob);
+    const { events } = await stage.web.admin.query<{ events: number }>('erasure.preview', { address: bob });
+    assert.ok(events > 0);
     await page.goto(`${stage.web.url}/people/erasure`);
     await page.getByLabel('Address to erase').fill(bob);
     await page.keyboard.press('Enter');
     await page.getByText('can never again decrypt').waitFor();
-    await page.getByText('address and name are removed: 9').waitFor();
+    await page.getByText(`address and name are removed: ${events}`).waitFor();
     await stage.check('erasure');
     await stage.readableInDark('erasure');
     await page.getByRole('button', { name: 'Erase…' }).click();
@@ -36,7 +42,9 @@ describe('the admin UI', () => {
     const saved = page.waitForEvent('download');
     await page.getByRole('button', { name: `Statement for ${bob}` }).click();
     assert.equal((await saved).suggestedFilename(), 'erasure.txt');
-    assert.equal(stage.web.state.commands.at(-1)?.by.reason, 'case 7');
+    assert.partialDeepStrictEqual(await stage.web.admin.query('erasure.list'), [
+      { actor: 'operator/admin', reason: 'case 7' },
+    ]);
   });
 
   it('downloads the audit log', async () => {
@@ -49,6 +57,7 @@ describe('the admin UI', () => {
   });
 
   it('enables time stamps for the audit log', async () => {
+    await stage.web.admin.change('timeStamps.set', { url: 'https://time.example/tsa', reason: 'test' });
     await page.goto(`${stage.web.url}/certificates/time-stamps`);
     await page.getByRole('button', { name: 'Set frequency' }).click();
     await page.getByLabel('Reason').fill('audit plan');

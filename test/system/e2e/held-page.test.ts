@@ -3,51 +3,70 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { after, before, describe, it } from 'node:test';
-import type { HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
-import { until } from '../../support/gateway/until.ts';
-import { HELD_ID, journals, MAIL_ID } from '../../support/node/admin/server/trace-fixture.ts';
+import { after, before, describe, it, type TestContext } from 'node:test';
+import { filterHeldRows } from '#node/admin/features/mail/queue/quarantined-messages.ts';
+import type { HeldQuery, HeldRow } from '#node/admin/features/mail/queue/queue-types.ts';
+import { ANNA, LEA, PETRA, publishRules } from '#test/support/node/admin/server/seed.ts';
+import {
+  addHeldMessage,
+  arrival,
+  eventually,
+  HOLD_FOR_OTTO,
+  HOLD_WITHOUT_KEY,
+  heldMessages,
+  OTTO,
+  UNENCRYPTED,
+} from '#test/support/node/admin/server/seed-mail.ts';
+import { writeJournals } from '#test/support/node/admin/server/trace-fixture.ts';
+import { journals } from '../../support/node/admin/server/trace-fixture.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
-const WAIT_MS = 20_000;
-const HOUR_MS = 3_600_000;
-const held = (spoolId: string, hours: number, over: Partial<HeldRow>): HeldRow => ({
-  holdId: `${spoolId}.0123456789ab`,
-  spoolId,
-  sender: 'anna@example.org',
-  recipients: ['otto@old.example'],
-  sizeBytes: 900,
-  reason: 'held by rule',
-  heldAtMs: Date.now() - hours * HOUR_MS,
-  rule: 'Boss reads it',
-  kind: 'rule',
-  ...over,
-});
+const WITH_ATTACHMENTS = `Content-Type: multipart/mixed; boundary=b
+
+--b
+Content-Type: text/html
+
+<p>Dear Otto, &lt;img src="/pixel.gif"&gt; <a href="https://old.example/${'x'.repeat(80)}">Click</a><img src="/pixel.gif"></p>
+--b
+Content-Type: image/png; name="scan.png"
+Content-Transfer-Encoding: base64
+
+${readFileSync('test/support/fixtures/pdf/logo.png', 'base64').replace(/.{76}/g, '$&\n')}
+--b--
+`.replaceAll('\n', '\r\n');
+
+let stage: PageStage;
+
+async function sortBy(name: string, direction: string): Promise<void> {
+  await stage.page.getByRole('button', { name, exact: true }).click();
+  await stage.page.locator(`th[aria-sort=${direction}]`, { hasText: name }).waitFor();
+}
 
 describe('the quarantine view', () => {
-  let stage: PageStage;
+  let forOtto: HeldRow;
+  async function holdTwoMessages(): Promise<void> {
+    forOtto = await addHeldMessage(stage.web, [OTTO], WITH_ATTACHMENTS);
+    await addHeldMessage(stage.web, [PETRA, LEA]);
+  }
   before(async () => {
-    stage = await pageStage();
-    stage.web.state.held.push(
-      held(HELD_ID, 30, {}),
-      held(MAIL_ID, 2, {
-        recipients: ['petra@partner.example', 'lea@liberty.example'],
-        reason: 'recipient-key-missing',
-        rule: null,
-        kind: 'key',
-      }),
-    );
+    stage = await pageStage({ withMail: true });
+    await publishRules(stage.web, HOLD_FOR_OTTO, HOLD_WITHOUT_KEY, { ...UNENCRYPTED, name: 'Others' });
+    await holdTwoMessages();
     await stage.signIn();
   });
   after(() => stage?.dispose());
 
-  async function sortBy(name: string, direction: string): Promise<void> {
-    await stage.page.getByRole('button', { name, exact: true }).click();
-    await stage.page.locator(`th[aria-sort=${direction}]`, { hasText: name }).waitFor();
+  /** Lists these instead of the messages in quarantine. */
+  function listAsHeld(t: TestContext, rows: readonly HeldRow[]): void {
+    t.mock.method(stage.web.services.queue, 'heldEverywhere', async (query: HeldQuery) => {
+      const list = filterHeldRows(rows, query);
+      return { ...list, rows: list.rows.map((row) => ({ ...row, gateway: '' })), silent: [], partial: [] };
+    });
   }
 
   it("shows the rule that quarantined a message, the message's structure, and the search filters", async () => {
@@ -58,9 +77,9 @@ describe('the quarantine view', () => {
     await page.getByText('Quarantine (2)').waitFor();
     await stage.check('held');
     await stage.readableInDark('held');
-    await page.goto(`${web.url}/mails/${HELD_ID}`);
+    await page.goto(`${web.url}/mails/${forOtto.spoolId}`);
     await page.getByRole('button', { name: 'Show structure' }).click();
-    await page.getByText('smime.p7m').waitFor();
+    await page.getByText('scan.png').waitFor();
     await stage.check('held structure');
     await stage.readableInDark('held structure');
     await page.goto(`${web.url}/mails?from=anna`);
@@ -78,14 +97,14 @@ describe('the quarantine view', () => {
     await stage.confirm('Turn on previews');
     await open.first().waitFor();
     await stage.check('held with previews');
-    await open.first().click();
+    await page.getByRole('row', { name: OTTO }).getByRole('button', { name: 'Preview', exact: true }).click();
     await page.getByLabel('Reason', { exact: false }).and(page.locator('textarea')).fill('case 7');
     await page.keyboard.press('Enter');
     const dialog = page.getByRole('dialog', { name: 'Message preview' });
     await dialog.getByText('<img src="/pixel.gif">').waitFor();
     await dialog.getByText('Pictures, scans and recordings cannot be shown.').waitFor();
     assert.equal(await dialog.locator('a, img').count(), 0);
-    assert.partialDeepStrictEqual(web.state.commands.at(-1), { name: 'preview', by: { reason: 'case 7' } });
+    assert.deepEqual(await web.lastChange(), { kind: 'HeldMailPreviewed', reason: 'case 7' });
     await stage.check('held preview');
     await page.setViewportSize(PHONE);
     await stage.readableInDark('held preview');
@@ -113,66 +132,93 @@ describe('the quarantine view', () => {
     await dialog.getByRole('button', { name: 'Bounce' }).focus();
     await page.keyboard.press('Enter');
     await dialog.waitFor({ state: 'detached' });
-    const [last] = web.state.commands.slice(-1);
-    assert.deepEqual([last?.name, last?.by.reason], ['sendBack', 'not for them']);
+    assert.deepEqual(await web.lastChange(), { kind: 'HeldMailReturned', reason: 'not for them' });
+    await arrival(web, ANNA);
+    await eventually('still in quarantine', async () => (await heldMessages(web)).length === 0);
   });
 
   it('releases a message in two clicks from the overview', async () => {
     const { page, web } = stage;
+    await holdTwoMessages();
+
     await page.goto(web.url);
     await page.getByRole('navigation').getByRole('link', { name: 'Quarantine' }).click();
     await page.getByRole('row', { name: 'petra@' }).getByRole('button', { name: 'Release' }).click();
-    await page.getByText('Message released and queued for delivery').waitFor();
-    assert.equal(web.state.commands.at(-1)?.name, 'release');
+    await page.getByText('Still quarantined').waitFor(); // There is still no key.
+    assert.equal((await web.lastChange())?.kind, 'HeldMailReleased');
     // Skipping a rule needs a reason, which is typed without another click.
     await page.getByRole('row', { name: 'otto@' }).getByRole('button', { name: 'Release' }).click();
     await page.locator('textarea:focus').fill('the boss agrees');
     await page.keyboard.press('Enter');
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    const last = web.state.commands.at(-1);
-    assert.deepEqual([last?.name, last?.by.reason], ['pastRule', 'the boss agrees']);
+    assert.deepEqual(await web.lastChange(), { kind: 'HeldMailReleased', reason: 'the boss agrees' });
+    await page.getByText('Message released and queued for delivery').waitFor();
+    await arrival(web, OTTO);
   });
 
-  it('warns before releasing a virus', async () => {
+  it('warns before releasing a virus', async (t) => {
     const { page, web } = stage;
     const virus = {
       reason: 'virus-found: Test.Sig',
       rule: '(virus found)',
       recipients: ['vera@example.org'],
     };
-    web.state.held.push(held('m-virus', 1, virus));
+    listAsHeld(t, [{ ...forOtto, ...virus }]);
     await page.goto(`${web.url}/mails/held`);
     await page.getByRole('row', { name: 'vera@' }).getByRole('button', { name: 'Release' }).click();
     await page.getByText('A scanner found a virus, and it will not be removed').waitFor();
     await stage.check('release of a virus');
     await page.keyboard.press('Escape');
-    web.state.held.pop();
   });
 
-  it('pages through thousands of messages in the chosen order, and downloads the whole list', async () => {
+  it('pages through thousands of messages in the chosen order, and downloads the whole list', async (t) => {
     const { page, web } = stage;
-    for (let n = 1000; n < 3100; n++) web.state.held.push(held(`m-${n}`, 1, { sender: `p${n}@example.org` }));
+    const rows = Array.from({ length: 2100 }, (_, n) => ({
+      ...forOtto,
+      holdId: `m-${n}`,
+      sender: `p${1000 + n}@example.org`,
+    }));
+    listAsHeld(t, rows);
     await page.goto(`${web.url}/mails/held`);
     await sortBy('Sender', 'ascending');
     await sortBy('Sender', 'descending');
     await page.getByText('p3099@example.org', { exact: true }).waitFor();
     await page.getByRole('button', { name: 'Next page' }).click();
     await page.getByText('p2999@example.org', { exact: true }).waitFor();
-    await page.getByText('2102 entries · page 2').waitFor();
+    await page.getByText('2100 entries · page 2').waitFor();
     const saved = page.waitForEvent('download');
     await page.getByRole('button', { name: 'Export CSV' }).click();
     const file = await saved;
     assert.equal(file.suggestedFilename(), 'Quarantine.csv');
-    assert.equal((await text(await file.createReadStream())).match(/@example\.org/g)?.length, 2102);
+    assert.equal((await text(await file.createReadStream())).match(/@example\.org/g)?.length, 2100);
     await page.setViewportSize(PHONE);
     await stage.fitsWidth('held-pages');
     await stage.shot('held-pages');
     await page.setViewportSize(DESK);
     // When the current page becomes empty, the previous one is shown.
-    web.state.held.splice(0, 2052);
+    rows.splice(0, 2050);
     await page.evaluate(`dispatchEvent(new Event('visibilitychange'))`);
     await page.getByText('50 entries', { exact: true }).waitFor();
   });
+
+  it('configures the daily digest', async () => {
+    const { page, web } = stage;
+    await page.goto(`${web.url}/mails/held`);
+    await page.getByLabel('Recipients (internal addresses)').fill('postmaster@example.org');
+    await page.getByRole('button', { name: 'Save' }).click();
+    const digest = await eventually('no digest', () => web.admin.query('queue.digest'));
+    assert.partialDeepStrictEqual(digest, { to: ['postmaster@example.org'] });
+    assert.deepEqual(stage.complaints, []);
+  });
+});
+
+describe('the list of all messages', () => {
+  before(async () => {
+    stage = await pageStage();
+    writeJournals(stage.web.layout);
+    await stage.signIn();
+  });
+  after(() => stage?.dispose());
 
   it('lists processed messages oldest first, or by sender', async () => {
     const { page, web } = stage;
@@ -199,18 +245,5 @@ describe('the quarantine view', () => {
       (await text(await (await saved).createReadStream())).match(/p\d+(?=@many)/g),
       more.map((_, n) => `p${2099 - n}`),
     );
-  });
-
-  it('configures the daily digest', async () => {
-    const { page, web } = stage;
-    await page.goto(`${web.url}/mails/held`);
-    await page.getByLabel('Recipients (internal addresses)').fill('postmaster@example.org');
-    await page.getByRole('button', { name: 'Save' }).click();
-    await until(
-      () => web.state.commands.at(-1)?.name === 'setDigest',
-      WAIT_MS,
-      () => 'not set',
-    );
-    assert.deepEqual(stage.complaints, []);
   });
 });

@@ -1,6 +1,10 @@
 /** Importing thousands of keys in a real browser: the file is uploaded in parts, and the report can be saved. */
+
 import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
 import { after, before, it } from 'node:test';
+import { PETRA, partnerCertificate, pemOf } from '#test/support/node/admin/server/seed.ts';
+import { zipOf } from '#test/support/node/admin/workbook.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 let stage: PageStage;
@@ -16,11 +20,14 @@ it('shows the fingerprints in a ZIP before importing it, lists rejected entries 
   await page.getByRole('button', { name: 'Import' }).click();
   await page.getByRole('link', { name: 'Bulk import (ZIP' }).click();
   await page.getByRole('heading', { name: 'Bulk import' }).waitFor();
-  const file = { name: 'all.zip', mimeType: 'application/zip', buffer: Buffer.alloc(5 * 1024 * 1024) };
+  const petra = partnerCertificate(PETRA);
+  const noise = randomBytes(5 * 1024 * 1024).toString('base64'); // Takes more than one request to upload.
+  const buffer = await zipOf({ 'petra.pem': pemOf(petra), 'old/otto.p12': noise });
+  const file = { name: 'all.zip', mimeType: 'application/zip', buffer };
   await page.locator('input[type=file]').first().setInputFiles(file);
   await page.getByRole('button', { name: 'Preview contents' }).click();
   await page.getByText('1 new, 0 already present, 1 rejected').waitFor();
-  await page.getByText('5d3c 5d3c').waitFor();
+  await page.getByText(petra.certificate.sha256.replace(/(.{4})(.{4}).*/, '$1 $2')).waitFor();
   await stage.accessible('import many, shown');
   await stage.shot('import many, shown');
   await page.getByRole('button', { name: 'Confirm import' }).click();
@@ -45,13 +52,11 @@ it('asks for the domain list and a reason when importing domain keys', async () 
   await page.getByRole('button', { name: 'Import' }).click();
   await page.getByRole('link', { name: 'Bulk import (ZIP' }).click();
   await page.getByLabel('Contents').selectOption('Domain keys');
-  const choose = (index: number, name: string) =>
-    page
-      .locator('input[type=file]')
-      .nth(index)
-      .setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from('a') });
-  await choose(0, 'domain-keys.zip');
-  await choose(1, 'domains.csv');
+  const choose = (index: number, name: string, buffer: Buffer) =>
+    page.locator('input[type=file]').nth(index).setInputFiles({ name, mimeType: 'text/plain', buffer });
+  const key = pemOf(partnerCertificate('gateway@lab.example'));
+  await choose(0, 'domain-keys.zip', await zipOf({ 'lab.pem': key }));
+  await choose(1, 'domains.csv', Buffer.from('file,domain\nlab.pem,clinic.example\n'));
   await page.getByRole('button', { name: 'Preview contents' }).click();
   await page.getByText('used for every address in its domain').waitFor();
   await stage.accessible('import domain keys');
@@ -60,15 +65,9 @@ it('asks for the domain list and a reason when importing domain keys', async () 
   await stage.readableInDark('import domain keys');
   await page.setViewportSize(DESK);
   await page.getByLabel('Reason').fill('migration');
-  const request = page.waitForRequest('**/trpc/imports.start*');
+
   await page.getByRole('button', { name: 'Confirm import' }).click();
-  const sent = (await request).postData() ?? '';
-  for (const part of [
-    '"content":"domain-keys"',
-    '"domainsBase64":"YQ=="',
-    '"reason":"migration"',
-    '"look":false',
-  ])
-    assert.ok(sent.includes(part), sent);
-  await page.getByText('1 imported, 0 already present, 1 rejected').waitFor();
+  await page.getByText('2 imported, 0 already present, 0 rejected').waitFor();
+  assert.equal(web.deps.models.reach.of('clinic.example').keys.length, 1);
+  assert.deepEqual(await web.lastChange(), { kind: 'KeyAssigned', reason: 'migration' });
 });

@@ -3,8 +3,10 @@
  *
  * @story
  */
+import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { PETRA, partnerCertificate } from '#test/support/node/admin/server/seed.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
@@ -12,9 +14,25 @@ describe('the key servers page', () => {
   let stage: PageStage;
   let page: Page;
   let web: RunningWeb;
+  const { certificate } = partnerCertificate(PETRA);
   before(async () => {
     stage = await pageStage();
     ({ page, web } = stage);
+    const sources = [
+      {
+        kind: 'ldap',
+        name: 'Partner directory',
+        server: 'ldap://directory.partner.example',
+        base: 'dc=partner,dc=example',
+        addresses: ['partner.example'],
+      },
+      { kind: 'wkd', name: 'Web servers of partners', vouches: true },
+    ];
+    await web.admin.change('keySearch.set', { search: { sources }, reason: 'test' });
+    const attributes = { usercertificate: [certificate.der] };
+    web.network.searchDirectory = async () => ({ kind: 'ok', entries: [{ dn: 'cn=Petra', attributes }] });
+    const timeout = async () => ({ kind: 'timeout', detail: 'no answer within 10000 ms' }) as const;
+    Object.assign(web.network, { get: timeout, exchange: timeout });
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -43,12 +61,13 @@ describe('the key servers page', () => {
     await page.goto(`${web.url}/certificates/servers`);
     await page.getByLabel('Email address').fill('petra@partner.example');
     await page.getByRole('main').getByRole('button', { name: 'Search' }).click();
-    await page.getByText('No result: no answer within 10000 ms').waitFor();
+    await page.getByText(/No result: .*no answer within 10000 ms/).waitFor();
     await stage.accessible('keys found');
     await stage.shot('keys found');
     await page.getByRole('button', { name: 'Import' }).click();
     await page.getByLabel('Reason').fill('compared by telephone');
     await page.getByRole('dialog').getByRole('button', { name: 'Import' }).click();
     await page.getByText('Imported').first().waitFor();
+    assert.ok(web.deps.models.certificates.get(certificate.sha256));
   });
 });

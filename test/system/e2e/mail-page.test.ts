@@ -3,12 +3,22 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
-import { HELD_ID, journals } from '../../support/node/admin/server/trace-fixture.ts';
+import { ANNA, publishRules } from '#test/support/node/admin/server/seed.ts';
+import {
+  addDeferredMessage,
+  addHeldMessage,
+  arrival,
+  HOLD_FOR_OTTO,
+  OTTO,
+  UNENCRYPTED,
+} from '#test/support/node/admin/server/seed-mail.ts';
+import { journals } from '../../support/node/admin/server/trace-fixture.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
 
 const MAIL_ID = 'gateway-1.1.01JDC0A0000000000000000009';
@@ -20,7 +30,7 @@ const tell = ({ web }: PageStage, journal: string, record: object): void =>
 describe('the page of a queued message', () => {
   let stage: PageStage;
   before(async () => {
-    stage = await pageStage();
+    stage = await pageStage({ withMail: true });
     const { web } = stage;
     const [decided] = journals.protect;
     let atMs = decided?.atMs ?? 0;
@@ -40,17 +50,7 @@ describe('the page of a queued message', () => {
     sent(1, 'held', { by: 'operator/olga', reason: 'the price may be wrong' });
     sent(1, 'released', { by: 'cli', reason: '' });
     sent(1, 'deferred', later);
-    web.state.held.push({
-      holdId: `${HELD_ID}.0123456789ab`,
-      spoolId: HELD_ID,
-      sender: 'anna@example.org',
-      recipients: ['otto@old.example'],
-      sizeBytes: 900,
-      reason: 'held by rule',
-      heldAtMs: atMs,
-      rule: 'Boss reads it',
-      kind: 'rule',
-    });
+    await publishRules(web, HOLD_FOR_OTTO, UNENCRYPTED);
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -102,11 +102,12 @@ describe('the page of a queued message', () => {
 
   it('replays the decision and shows the result of each condition', async () => {
     const { page, web } = stage;
+    const { spoolId } = await addDeferredMessage(web);
     await page.setViewportSize(PHONE);
-    await page.goto(`${web.url}/mails/${MAIL_ID}`);
+    await page.goto(`${web.url}/mails/${spoolId}`);
     await page.getByRole('button', { name: 'Replay decision' }).click();
     await page.getByText('Same decision').waitFor();
-    await page.getByText('Found: outgoing').waitFor();
+    await page.getByText('Found: outgoing').first().waitFor();
     await stage.accessible('replay');
     await stage.fitsWidth('replay');
     await stage.shot('mail-replay');
@@ -124,32 +125,31 @@ describe('the page of a queued message', () => {
       await dialog.getByRole('button', { name: action }).click();
       await dialog.waitFor({ state: 'detached' });
     };
-    await page.goto(`${web.url}/mails/${MAIL_ID}`);
+    const { spoolId } = await addDeferredMessage(web);
+    await page.goto(`${web.url}/mails/${spoolId}`);
     await page.getByRole('button', { name: 'Hold' }).click();
     await page.getByText('Message put on hold').waitFor();
-    await perform(`/mails/${MAIL_ID}`, 'Bounce');
-    await perform(`/mails/${MAIL_ID}`, 'Delete');
-    await perform(`/mails/${HELD_ID}`, 'Release');
-    assert.deepEqual(
-      web.state.commands.slice(-4).map(({ name, by }) => [name, by.actor, by.reason]),
-      [
-        ['stop', 'operator/admin', ''],
-        ['giveBack', 'operator/admin', 'because of Bounce'],
-        ['remove', 'operator/admin', 'because of Delete'],
-        ['pastRule', 'operator/admin', 'because of Release'],
-      ],
-    );
+    await perform(`/mails/${spoolId}`, 'Bounce');
+    await arrival(web, ANNA);
+    await perform(`/mails/${(await addDeferredMessage(web)).spoolId}`, 'Delete');
+    await perform(`/mails/${(await addHeldMessage(web)).spoolId}`, 'Release');
+    await arrival(web, OTTO);
+    assert.deepEqual((await web.changes()).slice(-4), [
+      { kind: 'QueuedMailStopped', reason: '' },
+      { kind: 'QueuedMailReturned', reason: 'because of Bounce' },
+      { kind: 'QueuedMailDeleted', reason: 'because of Delete' },
+      { kind: 'HeldMailReleased', reason: 'because of Release' },
+    ]);
     assert.deepEqual(stage.complaints, []);
   });
 
   it('follows a quarantined message after its release', async () => {
     const { page, web } = stage;
-    await page.goto(`${web.url}/mails/${HELD_ID}`);
+    const { spoolId, holdId } = await addHeldMessage(web);
+    await page.goto(`${web.url}/mails/${spoolId}`);
     const release = page.getByRole('button', { name: 'Reprocess' });
     await release.waitFor();
-    const held = journals.protect.find(({ spoolId }) => spoolId === HELD_ID);
-    const recipients = held?.recipients.map((one) => ({ ...one, end: 'deleted', why: '' }));
-    tell(stage, 'protect', { ...held, atMs: (held?.atMs ?? 0) + ATTEMPT_MS, recipients });
+    await web.admin.change('queue.release', { holdId, pastRule: true, reason: 'agreed' });
     await release.waitFor({ state: 'detached' });
   });
 });

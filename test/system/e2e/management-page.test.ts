@@ -4,11 +4,13 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { addUsers } from '#test/support/node/admin/server/seed.ts';
 import { PASSWORD, type RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
@@ -17,8 +19,9 @@ describe('the admin UI', () => {
   let page: Page;
   let web: RunningWeb;
   before(async () => {
-    stage = await pageStage();
+    stage = await pageStage({ withMail: true, settings: { tryOut: true } });
     ({ page, web } = stage);
+    await addUsers(web);
   });
   after(() => stage?.dispose());
   const accessible = (name: string): Promise<void> => stage.accessible(name);
@@ -64,7 +67,7 @@ describe('the admin UI', () => {
     await page.getByText('OpenPGP, encrypted').first().waitFor();
     await page.getByRole('button', { name: 'Delete all' }).click();
     await page.getByText('OpenPGP, encrypted').first().waitFor({ state: 'detached' });
-    assert.deepEqual(web.state.mailbox, []);
+    assert.deepEqual(await web.admin.query('mailbox.list'), []);
   });
 
   it('reports an empty search result, along with the search terms', async () => {

@@ -1,13 +1,10 @@
-/**
- * The traffic charts and the alert channels, in a real browser.
- *
- * @story
- */
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { createAlert } from '#node/admin/server/api/alert-source.ts';
+import { PARTNER_CA, pemOf } from '#test/support/node/admin/server/seed.ts';
 import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
@@ -21,6 +18,7 @@ before(async () => {
   const lines = hours.map(
     (ago) => `${JSON.stringify({ atMs: Date.now() - ago * 3_600_000, event: 'refused' })}\n`,
   );
+
   appendFileSync(join(stage.web.layout.trace, 'receive.jsonl'), lines.join(''));
   await stage.signIn();
 });
@@ -34,7 +32,13 @@ it('charts the traffic of the selected period', async () => {
   await plot.getByText('Rejected 70').waitFor();
 });
 
-it('adds, tests and removes a channel, and shows one that fails', async () => {
+it('adds, tests and removes a channel, and shows one that fails', async (t) => {
+  const alarm = createAlert('amber', 'queue-stuck', { count: 3, hours: 2 });
+  const record = { alarm, sinceMs: Date.now() - 7_200_000, endedAtMs: Date.now() - 3_600_000 };
+  t.mock.method(stage.web.deps.alertMonitor, 'history', () => [record]);
+  const { admin, network } = stage.web;
+  await admin.change('alarms.setChannel', { name: 'chat', kind: 'webhook', target: 'https://chat.example' });
+  network.post = async () => ({ kind: 'failed', status: 503, detail: 'status 503' });
   await page.goto(`${stage.web.url}/system/alarms`);
   await page.getByRole('button', { name: 'Send a test: chat' }).click();
   await page.getByText('Not sent: status 503').waitFor();
@@ -45,7 +49,7 @@ it('adds, tests and removes a channel, and shows one that fails', async () => {
   await page.getByRole('radio', { name: 'Webhook' }).check();
   await page.getByLabel('Address').fill('https://pager.example');
   await page.getByLabel('Reason').fill('on call');
-  const buffer = Buffer.from('a CA');
+  const buffer = Buffer.from(pemOf(PARTNER_CA));
   await page.locator('input[type=file]').setInputFiles({ name: 'ca.pem', mimeType: 'text/plain', buffer });
   await stage.accessible('alarm channel');
   await stage.shot('alarm channel');
@@ -59,7 +63,8 @@ it('adds, tests and removes a channel, and shows one that fails', async () => {
 });
 
 it('shows a certificate administrator expiring items but no mail, and is not healthy without a mail domain', async () => {
-  Object.assign(stage.web.state.status, { hasMailDomain: false });
+  await stage.web.admin.change('alarms.removeChannel', { name: 'chat' });
+  await stage.web.admin.change('people.removeDomain', { domain: 'example.org', reason: 'test' });
   await stage.web.addOperator('carl', ['ca-operator']);
   await page.context().clearCookies();
   await page.goto(stage.web.url);

@@ -3,9 +3,14 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
+import { PASSWORD } from '#test/support/node/admin/server/running-web.ts';
+import { addUsers } from '#test/support/node/admin/server/seed.ts';
+import { writeJournals } from '#test/support/node/admin/server/trace-fixture.ts';
+import { webClient } from '#test/support/node/admin/server/web-client.ts';
 import { accessible, fitsWidth, OFFERED } from '../../support/e2e/look.ts';
 import { MAIL_ID } from '../../support/node/admin/server/trace-fixture.ts';
 import { type PageStage, PHONE, pageStage } from './page-stage.ts';
@@ -19,6 +24,14 @@ before(async () => {
   stage = await pageStage();
   ({ page } = stage);
   await watchCalls(page);
+  const { web } = stage;
+  writeJournals(web.layout);
+  await addUsers(web);
+  await web.addOperator('carl', ['administrator']);
+  await web.admin.change('approvals.setPolicy', { acts: ['take-root-key'], reason: 'test' });
+  const carl = webClient(web.url);
+  await carl.signIn('carl', PASSWORD);
+  await carl.mutate('authorities.saveKey', { password: PASSWORD, reason: 'for the safe' });
   await stage.signIn();
 });
 after(() => stage?.dispose());
@@ -173,8 +186,11 @@ it('opens the section of the manual, which is readable in dark mode and on a pho
 });
 
 it('searches only what the role may see', async () => {
-  const { operators } = stage.web.state;
-  operators.set('admin', { ...operators.get('admin')!, roles: ['policy-operator'] });
+  await stage.web.admin.change('operators.setRoles', {
+    id: 'admin',
+    roles: ['policy-operator'],
+    reason: 'test',
+  });
   await page.goto(`${stage.web.url}/rules`);
   await page.getByRole('button', { name: 'Search' }).first().click();
   await page.getByRole('dialog').waitFor();

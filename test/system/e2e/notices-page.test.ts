@@ -2,22 +2,16 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { AcmeRequest } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
+import { EMPTY_TEMPLATE } from '#domain/partners/pdf/template-record.ts';
+import { until } from '#test/support/gateway/until.ts';
 import { DESK, NARROW, type PageStage, pageStage } from './page-stage.ts';
+
+const WAIT_MS = 60_000;
 
 describe('the notices page', () => {
   let stage: PageStage;
-  const orders: object[] = [];
   before(async () => {
-    const hosts = [
-      { server: 'webmail', host: 'secure.kern.example', domains: ['kern.example'], shared: null },
-    ];
-    const serverCertificates = {
-      list: async () => ({ hostname: 'gateway.example.org', serviceName: null, rows: [], hosts }),
-      order: async ({ server, host, names, shared }: AcmeRequest) =>
-        void orders.push({ server, host, names, shared }),
-    };
-    stage = await pageStage({ serverCertificates } as never);
+    stage = await pageStage({ withMail: true });
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -70,22 +64,34 @@ describe('the notices page', () => {
     await page.getByText('The test message to me@example.org is queued.').waitFor();
     await page.getByRole('button', { name: 'Save templates' }).click();
     await page.getByText('New notifications will use these templates').waitFor();
-    const names = web.state.commands.slice(-2).map(({ name }) => name);
-    assert.deepEqual(names, ['test newMessage to me@example.org', 'set template']);
+    await until(
+      () => web.delivered.some(({ recipients }) => recipients.includes('me@example.org')),
+      WAIT_MS,
+      () => 'no test message',
+    );
+    assert.partialDeepStrictEqual(await web.admin.query('pdf.templates'), [
+      { domain: 'example.org', template: { company: 'Harper <Lane>' } },
+    ]);
     assert.deepEqual(stage.complaints, []);
   });
 
   it("orders a certificate for a domain's host name", async () => {
     const { page, web } = stage;
     await page.setViewportSize(DESK);
+    const host = 'secure.kern.example';
+    await web.admin.change('people.addDomain', { domain: 'kern.example' });
+    const template = { ...EMPTY_TEMPLATE, webmailUrl: `https://${host}/` };
+    await web.admin.change('pdf.setTemplate', { domain: 'kern.example', template });
     await page.goto(`${web.url}/system/certificates`);
-    await page.getByText('Links in messages from kern.example use this host name.').waitFor();
-    await page.getByRole('button', { name: 'Order via ACME' }).click();
+    const card = page.getByRole('region', { name: host });
+    await card.getByText('Links in messages from kern.example use this host name.').waitFor();
+    await card.getByRole('button', { name: 'Order via ACME' }).click();
     await page.getByLabel('I agree to this CA’s terms').check();
     await stage.shot('host certificate');
     await page.getByRole('dialog').getByRole('button', { name: 'Order', exact: true }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
-    const host = 'secure.kern.example';
-    assert.deepEqual(orders, [{ server: 'webmail', host, names: [host], shared: true }]);
+    assert.partialDeepStrictEqual(await web.admin.query('serverCertificates.list'), {
+      hosts: [{ server: 'webmail', host, shared: { acme: { names: [host] } } }],
+    });
   });
 });

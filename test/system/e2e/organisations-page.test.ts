@@ -4,8 +4,14 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { organisationDecider, organisationStream } from '#domain/users/organisation.ts';
+import type { OrganisationRow } from '#node/admin/features/access/organisations/organisations-service.ts';
+import { awaitReadModels } from '#node/admin/server/api/service-deps.ts';
+import { toNewEvent } from '#node/storage/ledger/execute.ts';
+import { publishRules } from '#test/support/node/admin/server/seed.ts';
 import { PASSWORD } from '../../support/node/admin/server/running-web.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
@@ -23,15 +29,15 @@ describe('the admin UI with two organisations', () => {
     await page.getByText('Outgoing').first().waitFor();
     const choice = page.getByLabel('Rule set');
     if (await choice.isVisible()) throw new Error('there is one organisation only');
-    web.state.organisations.set('town', {
-      name: 'town',
-      domains: ['town.example'],
-      ownRules: true,
-      readElsewhere: [],
-      lists: [],
-      needsIsolation: false,
-      operators: [],
+    // As the previous release recorded it: not isolated, and with the shared rules.
+    const added = { type: 'OrganisationAdded', name: 'town', at: Date.now() } as const;
+    const stream = organisationStream('town');
+    await web.deps.ledger.append([toNewEvent(organisationDecider, stream, added, web.by(), 0)], {
+      stream,
+      version: 0,
     });
+    await awaitReadModels(web.deps);
+    await web.admin.change('people.addDomain', { domain: 'town.example', organisation: 'town' });
     await page.reload();
     await choice.selectOption('town');
     await page.getByText('Outgoing').first().waitFor();
@@ -44,23 +50,23 @@ describe('the admin UI with two organisations', () => {
     await stage.shot('organisation-operator');
   });
 
-  it('reviews roles, assigns a list and isolates an organisation after an upgrade', async () => {
+  it('reviews roles, assigns a list and isolates an organisation after an upgrade', async (t) => {
     const { page, web } = stage;
-    const { organisations } = web.state;
+
     const look = async (name: string): Promise<void> => {
       await stage.fitsWidth(name);
       await stage.accessible(name);
       await stage.shot(name);
     };
-    const permission = 'change-certificates';
-    web.state.roleReview = {
-      isConfirmed: false,
-      rows: [
-        { kind: 'operator', name: 'carl', permission, change: 'kept' },
-        { kind: 'mapping', name: 'Help desk', permission, change: 'gained' },
-      ],
-    };
-    organisations.set('town', { ...organisations.get('town')!, needsIsolation: true });
+    await web.addOperator('carl', ['ca-operator']);
+    await web.addOperator('ulla', ['user-operator']);
+    // A new gateway has confirmed the split from the start.
+    const unconfirmed = t.mock.getter(web.deps.models.roleSplit, 'isConfirmed', () => false);
+    const { confirmSplit } = web.services.roles;
+    t.mock.method(web.services.roles, 'confirmSplit', (...request: Parameters<typeof confirmSplit>) => {
+      unconfirmed.mock.restore();
+      return confirmSplit(...request);
+    });
     await page.setViewportSize(PHONE);
     await page.emulateMedia({ colorScheme: 'dark' });
     await page.goto(`${web.url}/operators`);
@@ -87,8 +93,14 @@ describe('the admin UI with two organisations', () => {
 
   it('adds an organisation with a domain and an administrator, and removes another', async () => {
     const { page, web } = stage;
-    const { organisations, operators } = web.state;
-    organisations.set('town', { ...organisations.get('town')!, readElsewhere: ['archive@example.org'] });
+    const organisations = () => web.admin.query<OrganisationRow[]>('organisations.list');
+    await publishRules(web, {
+      name: 'Archive',
+      when: { direction: 'incoming' },
+      passes: [
+        { actions: [{ do: 'nothing' }, { do: 'forward', to: ['archive@example.org'], instead: false }] },
+      ],
+    });
     await page.goto(`${web.url}/operators/organisations`);
     await page.getByText('alerts about it, to archive@example.org').waitFor();
     await page.getByRole('button', { name: 'Add organisation' }).click();
@@ -106,18 +118,23 @@ describe('the admin UI with two organisations', () => {
       .click();
     await page.getByRole('dialog').getByRole('combobox').selectOption('town.example');
     await stage.confirm('Assign domain');
-    assert.deepEqual(organisations.get('clinic')?.domains, ['town.example']);
-    operators.set('otto', { ...operators.get('admin')!, id: 'otto' });
+    assert.deepEqual((await organisations()).find(({ name }) => name === 'clinic')?.domains, [
+      'town.example',
+    ]);
+    await web.addOperator('otto', ['administrator']);
     await page.goto(`${web.url}/operators`);
     await page.getByRole('button', { name: /otto/ }).click();
     await page.getByRole('menuitem', { name: 'Set organisation' }).click();
     await page.getByLabel('Manages').selectOption('clinic');
     await stage.confirm('Set organisation');
-    assert.equal(operators.get('otto')?.organisation, 'clinic');
+    assert.equal(web.deps.models.operators.get('otto')?.organisation, 'clinic');
     await page.getByRole('link', { name: 'Organisations' }).click();
     await page.getByRole('row', { name: /^town/ }).getByRole('button', { name: 'Remove' }).click();
     await stage.confirm('Remove');
-    assert.deepEqual([...organisations.keys()], ['first', 'clinic']);
+    assert.deepEqual(
+      (await organisations()).map(({ name }) => name),
+      ['first', 'clinic'],
+    );
   });
 
   it("starts on the first page that an organisation's administrator may see", async () => {

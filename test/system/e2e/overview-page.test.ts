@@ -3,39 +3,72 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
 import type { Page } from 'playwright-core';
-import { healthy } from '../../support/node/admin/server/demo-ports.ts';
-import { HELD_ID } from '../../support/node/admin/server/trace-fixture.ts';
+import { DAY_MS } from '#domain/kernel/time-units.ts';
+import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
+import { ANNA, publishRules } from '#test/support/node/admin/server/seed.ts';
+import { addHeldMessage, arrival, HOLD_FOR_OTTO } from '#test/support/node/admin/server/seed-mail.ts';
+import { traceMessage } from '#test/support/node/admin/server/tracked-messages.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
+
+const NOW = Date.now();
+const LAST_MONTH = new Date(Date.UTC(new Date(NOW).getUTCFullYear(), new Date(NOW).getUTCMonth() - 1, 15));
+const MONTH = LAST_MONTH.toISOString().slice(0, 7);
+const SMIME = 'smime signed and encrypted';
+
+function traceMessages(folder: string): void {
+  let count = 0;
+  function add(times: number, atMs: number, to: Record<string, string>, more = {}): void {
+    for (let n = 0; n < times; n++)
+      traceMessage(folder, { spoolId: `m-${count++}`, atMs, from: ANNA, to, ...more });
+  }
+  add(3, LAST_MONTH.getTime(), { 'lab@archive.example': SMIME });
+  add(1, LAST_MONTH.getTime(), { 'lab@archive.example': 'clear' });
+  add(2, NOW - 3 * DAY_MS, { 'petra@partner.example': SMIME });
+  add(6, NOW, { 'petra@partner.example': SMIME });
+  add(4, NOW, { 'lea@liberty.example': 'openpgp encrypted' });
+  add(3, NOW, { 'otto@old.example': 'clear' });
+  add(1, NOW, { 'otto@old.example': 'clear' }, { hasTls: false });
+  add(1, NOW, { [ANNA]: 'clear' }, { from: 'news@shop.example' });
+  const layers = [
+    {
+      kind: 'encrypted',
+      technology: 'smime',
+      algorithms: [],
+      weak: [],
+      outcome: 'opened',
+      signer: null,
+      whole: true,
+    },
+  ];
+  add(
+    1,
+    NOW,
+    { [ANNA]: 'clear' },
+    { from: 'petra@partner.example', verdict: { encryption: 'opened', layers } },
+  );
+}
 
 let stage: PageStage;
 let page: Page;
 before(async () => {
-  stage = await pageStage();
+  stage = await pageStage({ withMail: true, settings: { timeZone: 'UTC' } });
   ({ page } = stage);
-  stage.web.state.held.push({
-    ...{ holdId: `${HELD_ID}.0123456789ab`, spoolId: HELD_ID, sender: 'anna@example.org', sizeBytes: 900 },
-    ...{
-      recipients: ['otto@old.example'],
-      reason: 'held by rule',
-      heldAtMs: Date.now(),
-      rule: 'HR',
-      kind: 'rule',
-    },
-  });
+  traceMessages(stage.web.layout.trace);
+  await publishRules(stage.web, HOLD_FOR_OTTO);
+  await addHeldMessage(stage.web);
   await stage.signIn();
 });
 after(() => stage?.dispose());
 
-const commands = (): string[] => stage.web.state.commands.map(({ name }) => name);
-
 it('leads with the share encrypted, and links each figure to its list', async () => {
   for (const name of [
-    /^Outgoing encrypted 75% 252 of 336/,
-    /^Sent unencrypted 84 28 without TLS/,
+    /^Outgoing encrypted 75% 12 of 16/,
+    /^Sent unencrypted 4 1 without TLS/,
     /^Quarantined 1 oldest/,
     /^Queued 0 nothing waiting/,
     /^Expiring keys \d+ within 30 days/,
@@ -52,8 +85,8 @@ it('leads with the share encrypted, and links each figure to its list', async ()
 
 it('charts encryption with a scale, keyboard access and a table, and incoming mail without a warning colour', async () => {
   const plot = page.getByRole('region', { name: 'Outgoing mail, by recipient' });
-  await plot.getByText('S/MIME 168').waitFor();
-  assert.deepEqual(await plot.locator('.sg-plot-scale span').allTextContents(), ['20', '15', '10', '5', '0']);
+  await plot.getByText('S/MIME 8').waitFor();
+  assert.deepEqual(await plot.locator('.sg-plot-scale span').allTextContents(), ['15', '10', '5', '0']);
   await plot.getByRole('slider').press('Home');
   await plot.getByText('S/MIME 0').waitFor();
   await plot.getByText('Show as table').press('Enter');
@@ -63,14 +96,19 @@ it('charts encryption with a scale, keyboard access and a table, and incoming ma
   const fills = [...(await incoming.innerHTML()).matchAll(/fill="(.*?)"/g)].map(([, fill]) => fill);
   assert.deepEqual(new Set(fills), new Set(['transparent', 'var(--sg-good)', 'var(--sg-grey)']));
   await page.getByLabel('Period').selectOption('24h');
-  await plot.getByText('S/MIME 144').waitFor();
+  await plot.getByText('S/MIME 6').waitFor();
 });
 
 it('shows the checklist until every item is done or dismissed, and restores an item', async () => {
+  const items = await stage.web.admin.query<{ item: string; state: string }[]>('checklist.list');
+  const open = items.filter(({ state }) => state === 'open').map(({ item }) => item);
+  for (const item of open.filter((item) => item !== 'dkim' && item !== 'https'))
+    await stage.web.admin.change('checklist.dismiss', { item });
+  const done = `${items.length - open.length} of ${items.length} done`;
   await page.goto(`${stage.web.url}/system/setup?step=connect`);
   await page.getByRole('link', { name: 'Continue to the go-live checklist' }).click();
   const checklist = page.getByRole('region', { name: 'Go-live checklist' });
-  await checklist.getByText('Install a valid TLS certificate for the portal and the admin UI.').waitFor();
+  await checklist.getByText('Install a valid TLS certificate for the admin UI.').waitFor();
   assert.equal(
     await checklist.getByRole('link', { name: 'Sign with DKIM' }).getAttribute('href'),
     '/mail-flow/dkim',
@@ -80,36 +118,43 @@ it('shows the checklist until every item is done or dismissed, and restores an i
     await page.getByRole('button', { name: `Restore: ${item}` }).waitFor();
   }
   await page.reload();
-  await page.getByText('Go-live checklist: 12 of 14 done, 2 dismissed').waitFor();
+  await page.getByText(`Go-live checklist: ${done}, ${open.length} dismissed`).waitFor();
   assert.equal(await checklist.count(), 0);
   await page.getByRole('button', { name: 'Show checklist' }).click();
   await page.getByRole('button', { name: 'Restore: Use HTTPS' }).click();
-  await checklist.getByText('12 of 14 done, 1 dismissed').waitFor();
-  assert.deepEqual(commands(), ['dismiss dkim', 'dismiss https', 'restore https']);
+  await checklist.getByText(`${done}, ${open.length - 1} dismissed`).waitFor();
+  assert.deepEqual(
+    (await stage.web.changes()).map(({ kind }) => kind),
+    ['ChecklistItemDismissed', 'ChecklistItemDismissed', 'ChecklistItemRestored'],
+  );
 });
 
-it('has no banner but the alert itself when something is wrong', async () => {
-  Object.assign(stage.web.state, {
-    status: { ...healthy, tryOut: false, spool: { ...healthy.spool, freeBytes: 1 } },
-  });
+it('has no banner but the alert itself when something is wrong', async (t) => {
+  const { spool } = await stage.web.services.status.status();
+  overrideStatus(t, stage.web, { spool: { ...spool, freeBytes: 1 } });
   await page.reload();
   await page.getByRole('alert').getByText(/disk/).first().waitFor();
   assert.equal(await page.locator('.sg-notice[data-tone=bad], .sg-notice[data-tone=good]').count(), 1);
-  Object.assign(stage.web.state, { status: healthy });
 });
 
-it('reports a month by domain, marks an incomplete export, and emails the report', async () => {
+it('reports a month by domain, marks an incomplete export, and emails the report', async (t) => {
+  const { monthly } = stage.web.services.reports;
+  t.mock.method(stage.web.services.reports, 'monthly', async (request: Parameters<typeof monthly>[0]) => ({
+    ...(await monthly(request)),
+    gaps: [{ kind: 'unreachable', gateway: 'gateway-2', fromMs: LAST_MONTH.getTime(), untilMs: NOW }],
+  }));
   await page.goto(`${stage.web.url}/reports`);
-  await page.getByRole('row', { name: /partner\.example.*Outgoing.*1,300.*95\.3%/ }).waitFor();
-  await page.getByLabel('Month', { exact: true }).selectOption('2026-11');
+
+  await page.getByLabel('Month', { exact: true }).selectOption(MONTH);
+  await page.getByRole('row', { name: /archive\.example.*Outgoing.*4.*75%/ }).waitFor();
   await page.getByText('Messages are missing from these figures').waitFor();
   const download = page.waitForEvent('download');
-  await page.getByTitle('Encryption report 2026-11').click();
+  await page.getByTitle(`Encryption report ${MONTH}`).click();
   const file = await download;
   assert.match(file.suggestedFilename(), /incomplete/);
   assert.match(
     await text(await file.createReadStream()),
-    /"old\.example","Outgoing",100,10,0,0,0,10,0,0,0,90,0/,
+    /"archive\.example","Outgoing",4,75,3,0,0,0,0,0,1,0,0/,
   );
   await page.getByRole('button', { name: 'Edit recipients' }).click();
   const recipients = page.getByRole('textbox', { name: 'Recipients' });
@@ -118,9 +163,9 @@ it('reports a month by domain, marks an incomplete export, and emails the report
   await page.getByText('boss is not an email address.').waitFor();
   await recipients.fill('it@example.org');
   await recipients.press('Enter');
-  await page.getByRole('button', { name: 'Send November 2026 now' }).click();
+  await page.getByRole('button', { name: /^Send \w+ \d{4} now$/ }).click();
   await page.getByText('Report queued for delivery').waitFor();
-  assert.equal(commands().at(-1), 'send report 2026-11');
+  await arrival(stage.web, 'it@example.org', MONTH);
   await stage.check('reports');
   await stage.readableInDark('reports');
   assert.deepEqual(stage.complaints, []);

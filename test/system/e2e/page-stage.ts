@@ -1,17 +1,20 @@
 /**
- * The shared fixture of the admin UI tests: the built UI in a real browser, backed by the admin API with in-memory
- * ports.
+ * The shared fixture of the admin UI tests: the built UI in a real browser, backed by the real admin
+ * server.
  *
  * Screenshots go to SEALGATE_TEST_SCREENSHOTS when it is set.
  */
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import type { AdminServices } from '#node/admin/server/api/context.ts';
-import { testBrowser } from '../../support/e2e/browser.ts';
-import { builtPage } from '../../support/e2e/built-page.ts';
-import * as look from '../../support/e2e/look.ts';
-import { PASSWORD, type RunningWeb, runningWeb } from '../../support/node/admin/server/running-web.ts';
-import { writeJournals } from '../../support/node/admin/server/trace-fixture.ts';
+import { testBrowser } from '#test/support/e2e/browser.ts';
+import { builtPage } from '#test/support/e2e/built-page.ts';
+import * as look from '#test/support/e2e/look.ts';
+import {
+  PASSWORD,
+  type RunningWeb,
+  type RunningWebOptions,
+  runningWeb,
+} from '#test/support/node/admin/server/running-web.ts';
 
 export const PHONE = { width: 360, height: 740 };
 export const NARROW = { width: 320, height: 700 };
@@ -40,11 +43,9 @@ export interface PageStage {
 }
 
 /** With an administrator `admin`, not signed in. */
-export async function pageStage(realPorts: Partial<AdminServices> = {}): Promise<PageStage> {
+export async function pageStage(options: RunningWebOptions = {}): Promise<PageStage> {
   const built = builtPage();
-  const web = await runningWeb({ pageRoot: built, prepare: writeJournals, realPorts });
-  await web.addOperator('admin', ['administrator']);
-  const browser = await testBrowser();
+  const [web, browser] = await Promise.all([runningWeb({ ...options, pageRoot: built }), testBrowser()]);
   const page = await browser.context.newPage();
   await page.emulateMedia({ reducedMotion: 'reduce' });
   const shot = async (name: string): Promise<void> => {
@@ -60,7 +61,7 @@ export async function pageStage(realPorts: Partial<AdminServices> = {}): Promise
       await page.locator('input[autocomplete=username]').fill(operator);
       await page.locator('input[autocomplete=current-password]').fill(PASSWORD);
       await page.keyboard.press('Enter');
-      await page.getByText('All systems operational').waitFor();
+      await page.getByRole('button', { name: 'Sign out' }).first().waitFor({ state: 'attached' });
     },
     async confirm(action) {
       const dialog = page.getByRole('dialog');

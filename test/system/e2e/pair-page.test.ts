@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { pairWithWitness } from '../../support/node/admin/server/demo-cluster.ts';
-import { demoSetup } from '../../support/node/admin/server/demo-setup.ts';
+import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
+import { pairWithWitness } from '../../support/node/admin/server/fake-cluster/cluster-states.ts';
 import { chooseFor, isOffered } from './member-menu.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
@@ -13,24 +13,18 @@ const pair = { ...pairWithWitness, members: [first, { ...second, ...standby }] }
 
 describe('the cluster page of a pair', () => {
   let stage: PageStage;
-  const changes: unknown[] = [];
+  let fake: FakeCluster;
+
   before(async () => {
-    stage = await pageStage({
-      settings: {
-        ...demoSetup().settings,
-        async change({ entries }) {
-          changes.push(...entries);
-          return { kind: 'restarting', problem: '' };
-        },
-      },
-    });
+    stage = await pageStage();
+    fake = fakeCluster(stage.web);
     await stage.signIn();
   });
   after(() => stage?.dispose());
 
   it('makes the standby the voter, and reports that only when it has happened', async () => {
     const { page, web } = stage;
-    web.state.cluster = pair;
+    fake.cluster = pair;
     await page.goto(`${web.url}/cluster`);
     assert.ok(await isOffered(page, 'gw-2', 'Make voter'));
     await stage.check('pair');
@@ -41,18 +35,22 @@ describe('the cluster page of a pair', () => {
     await page.getByText('Switchover to gw-2 in progress').waitFor();
     await stage.readableInDark('switchover');
     await page.setViewportSize(DESK);
-    assert.equal(web.state.commands.at(-1)?.name, `switch over to ${second.node}`);
+    assert.equal(fake.commands.at(-1)?.name, `switch over to ${second.node}`);
     assert.deepEqual(
       [await isOffered(page, 'gw-2', 'Make voter'), await page.getByText('gw-2 is now the voter').count()],
       [false, 0],
     );
-    web.state.cluster = { ...pair, members: [{ ...first, ...standby }, second] };
+    fake.cluster = { ...pair, members: [{ ...first, ...standby }, second] };
     await page.getByText('gw-2 is now the voter').first().waitFor();
   });
 
-  it('records what a cut-off site does together with a join token', async () => {
+  it('records what a cut-off site does together with a join token', async (t) => {
+    const change = t.mock.method(stage.web.services.settings, 'change', async () => ({
+      kind: 'restarting',
+      problem: '',
+    }));
     const { page, web } = stage;
-    web.state.cluster = pair;
+    fake.cluster = pair;
     await page.goto(`${web.url}/cluster`);
     await page.setViewportSize(PHONE);
     await page.getByRole('button', { name: 'Add member' }).click();
@@ -62,6 +60,8 @@ describe('the cluster page of a pair', () => {
     await page.getByRole('button', { name: 'Create join token' }).click();
     await page.getByText('sealgate cluster join').waitFor();
     await page.setViewportSize(DESK);
-    assert.deepEqual(changes, [{ name: 'spool.shadow', value: 'prefer', scope: 'cluster' }]);
+    assert.deepEqual(change.mock.calls[0]?.arguments[0]?.entries, [
+      { name: 'spool.shadow', value: 'prefer', scope: 'cluster' },
+    ]);
   });
 });

@@ -52,7 +52,7 @@ describe('the PDF mail page', () => {
     await page.getByText('Verschlüsselte Nachricht von alice@').waitFor();
     await accessible('pdf carrier');
     await fitsWidth('pdf carrier');
-    assert.ok(web.state.commands.every(({ name }) => name !== 'set template'));
+    assert.deepEqual(await web.admin.query('pdf.templates'), []);
   });
 
   it('causes no browser errors', () => {

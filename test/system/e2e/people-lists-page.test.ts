@@ -3,16 +3,55 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import type { DirectoryChanges, DirectorySearch, DirectoryServer } from '#node/platform/fetch/port.ts';
+import { LDAP_ADMIN, LDAP_BASE, ldifOfPerson, type Slapd, startSlapd } from '#test/support/gateway/slapd.ts';
+import {
+  ANNA,
+  addSmimeKeys,
+  addUsers,
+  importUsers,
+  partnerCertificate,
+} from '#test/support/node/admin/server/seed.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
+const BERT = 'bert@example.org';
+
 let stage: PageStage;
+let slapd: Slapd;
+/** The URLs that lead to `slapd`. */
+const reachable = new Set(['ldaps://dc1.example.org']);
+
+function viaSlapd<Request extends DirectoryServer>(request: Request): Request {
+  return reachable.has(request.server)
+    ? { ...request, server: slapd.secureUrl, trust: slapd.certificate, user: LDAP_ADMIN }
+    : request;
+}
+
 before(async () => {
-  stage = await pageStage();
+  [stage, slapd] = await Promise.all([pageStage(), startSlapd()]);
+  const { web } = stage;
+  const expired = partnerCertificate(BERT, { notBefore: Date.UTC(2020, 0), notAfter: Date.UTC(2021, 0) });
+  slapd.add(ldifOfPerson('Anna', ANNA, []) + ldifOfPerson('Bert', BERT, [expired.certificate.der]));
+  slapd.add(
+    `dn: cn=Staff,${LDAP_BASE}\nobjectClass: groupOfNames\ncn: Staff\nmember: cn=Anna,${LDAP_BASE}\n`,
+  );
+  const { searchDirectory, changeDirectory } = web.network;
+  web.network.searchDirectory = (request) => searchDirectory(viaSlapd(request));
+  web.network.changeDirectory = (request) => changeDirectory(viaSlapd(request));
+  await addUsers(web);
+  await web.admin.change('people.enroll', { address: BERT, name: 'Bert' });
+  await addSmimeKeys(web, ANNA);
+  await addSmimeKeys(web, BERT);
+  await importUsers(
+    web,
+    `Mail;Department;Groups\n${ANNA};Management;Board\n${BERT};HR;HR team\ncarla@example.org;Sales;Sales team\n`,
+  );
   await stage.signIn();
 });
-after(() => stage?.dispose());
+after(() => Promise.all([stage?.dispose(), slapd?.stop()]));
 
 const csv = (text: string) => ({
   name: 'staff.csv',
@@ -93,8 +132,20 @@ describe('the lists on the Users page', () => {
     await page.getByText('This address is not in any list or directory').waitFor();
   });
 
-  it('can come from a server that is queried once, and to which certificates can be published', async () => {
+  it('can come from a server that is queried once, and to which certificates can be published', async (t) => {
     const { page, web } = stage;
+    const { searchDirectory, changeDirectory } = web.network;
+    t.mock.method(web.network, 'searchDirectory', async (request: DirectorySearch) => ({
+      ...(await searchDirectory(request)),
+      notAsked: ['dc2.example.org'],
+    }));
+    t.mock.method(web.network, 'changeDirectory', async (request: DirectoryChanges) => {
+      await changeDirectory({
+        ...request,
+        changes: request.changes.filter(({ dn }) => dn.startsWith('cn=Anna')),
+      });
+      return { kind: 'ok', refused: [{ dn: `cn=Bert,${LDAP_BASE}`, detail: 'no right to write' }] };
+    });
     const dialog = page.getByRole('dialog');
     await page.goto(`${web.url}/people/directories`);
     const ask = async (aim: string): Promise<void> => {
@@ -108,16 +159,20 @@ describe('the lists on the Users page', () => {
     await ask('Import users');
     await dialog.getByText('dc2.example.org').waitFor();
     await dialog.getByLabel('Keep users who are not in the file').check();
+    await dialog.getByLabel('I have reviewed these changes').check();
     await dialog.getByRole('button', { name: 'Import', exact: true }).click();
     await dialog.getByText('The file was imported').waitFor();
     await page.keyboard.press('Escape');
-    assert.equal(web.state.commands.at(-1)?.name, 'import people');
+    assert.ok(web.deps.models.directory.list('people')?.entries.has(BERT));
     await ask('for Outlook');
     await dialog.getByText('2 gateway certificates').waitFor();
     await dialog.getByLabel('Reason').fill('for colleagues');
     await dialog.getByRole('button', { name: 'Write certificates' }).click();
     await dialog.getByText('Rejected by the server (1)').waitFor();
-    assert.equal(web.state.commands.at(-1)?.name, 'write certificates for Outlook');
+    assert.deepEqual(await web.lastChange(), {
+      kind: 'DirectoryCertificatesWritten',
+      reason: 'for colleagues',
+    });
   });
 
   it('offer their groups in the rule editor', async () => {
@@ -136,6 +191,22 @@ describe('the lists on the Users page', () => {
 });
 
 describe('directories on the Users page', () => {
+  before(async () => {
+    const { admin } = stage.web;
+    const board = Array.from({ length: 12 }, (_, n) => `member-${n}@example.org;Board\n`);
+    await importUsers(stage.web, `Mail;Groups\n${board.join('')}`, { isPartial: true });
+    await admin.change('directories.set', {
+      settings: { name: 'Head office', servers: ['ldaps://dc1.example.org'] },
+    });
+    const server = 'ldaps://dc1.branch.example.org';
+    const lists = { peopleList: 'branch people', groupsList: 'branch groups' };
+    await admin.change('directories.set', { settings: { name: 'Branch', servers: [server], ...lists } });
+    reachable.add(server);
+    await admin.change('directories.sync', { name: 'Branch', confirmed: true });
+    reachable.delete(server);
+    await assert.rejects(admin.change('directories.sync', { name: 'Branch' }), /did not respond/);
+  });
+
   it('show their status and the error that stopped them', async () => {
     const { page } = stage;
     await page.setViewportSize(DESK);
@@ -145,10 +216,10 @@ describe('directories on the Users page', () => {
     const office = page.getByRole('row', { name: /Head office/ });
     await office.getByRole('button', { name: 'Preview first sync' }).click();
     const dialog = page.getByRole('dialog');
-    await dialog.getByText('Group board: 12 users before, 0 after').waitFor();
+    await dialog.getByText(/Users in list people: \d+ before/).waitFor();
     await dialog.locator('textarea').fill('it is right');
     const take = dialog.getByRole('button', { name: 'Apply changes' });
-    assert.ok(await take.isDisabled(), 'a group would vanish');
+    assert.ok(await take.isDisabled(), 'most users would vanish');
     await stage.accessible('difference');
     await stage.shot('directory-difference');
     await dialog.getByLabel('I have reviewed these changes').check();
@@ -168,6 +239,7 @@ describe('directories on the Users page', () => {
     await dialog.getByText('Connection failed. Check the port').waitFor();
     await stage.accessible('server of a directory');
     await stage.shot('directory-server');
+    reachable.add('ldaps://dc.branch.example.org');
     const next = dialog.getByRole('button', { name: 'Next' });
     await next.click();
     await dialog.getByLabel('Bind user').fill('sealgate@example.org');
@@ -246,7 +318,8 @@ describe('directories on the Users page', () => {
     await page.getByRole('button', { name: 'Edit directory Branch' }).click();
     const dialog = page.getByRole('dialog');
     for (let step = 1; step < 3; step++) await dialog.getByRole('button', { name: 'Next' }).click();
-    await dialog.getByLabel('Base DN').fill('OU=Staff,DC=example,DC=org');
+    reachable.add('ldaps://dc1.branch.example.org');
+    await dialog.getByLabel('Base DN').fill(`cn=Anna,${LDAP_BASE}`);
     await dialog.getByRole('button', { name: 'Finish' }).click();
     await dialog.locator('textarea').fill('staff only');
     await dialog.getByRole('button', { name: 'Save' }).click();

@@ -3,25 +3,25 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { MAIL_ID } from '../../support/node/admin/server/trace-fixture.ts';
+import { ANNA, publishRules } from '#test/support/node/admin/server/seed.ts';
+import {
+  addDeferredMessage,
+  arrival,
+  eventually,
+  queuedMessages,
+  UNENCRYPTED,
+} from '#test/support/node/admin/server/seed-mail.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('the queue view', () => {
   let stage: PageStage;
   before(async () => {
-    stage = await pageStage();
-    stage.web.state.queue.push({
-      queueId: `${MAIL_ID}.0.0123456789ab`,
-      spoolId: MAIL_ID,
-      sender: 'anna@example.org',
-      recipients: ['petra@partner.example'],
-      queuedAtMs: Date.now() - 7_200_000,
-      attempts: 3,
-      nextAttemptMs: Date.now() + 600_000,
-      lastAnswer: '451 4.7.1 too many mails from your network, please come back later',
-    });
+    stage = await pageStage({ withMail: true });
+    await publishRules(stage.web, UNENCRYPTED);
+    await addDeferredMessage(stage.web);
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -29,13 +29,14 @@ describe('the queue view', () => {
   it('shows the route to a recipient', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mail-flow/queue`);
-    await page
-      .getByRole('row', { name: /petra@partner\.example.* 3 .*\d\d:\d\d:\d\d.* 451 4\.7\.1/ })
-      .waitFor();
+    await page.getByRole('row', { name: /petra@partner\.example.* 1 .*\d\d:\d\d:\d\d.* 451 / }).waitFor();
     assert.match(page.url(), /\/mails\?view=queue$/);
     await page.getByLabel('Recipient', { exact: true }).fill('petra@partner.example');
     await page.getByRole('button', { name: 'Look up', exact: true }).click();
-    await page.getByText('so DNS is used').waitFor();
+    await page
+      .getByText(/127\.0\.0\.1/)
+      .last()
+      .waitFor();
     await stage.check('queue route');
   });
 
@@ -43,6 +44,7 @@ describe('the queue view', () => {
     const { page, web } = stage;
     await page.getByRole('button', { name: 'Retry now' }).click();
     await page.getByText('Retrying delivery').waitFor();
+    await eventually('no second attempt', async () => (await queuedMessages(web))[0]?.attempts === 2);
     const button = (name: string) =>
       page.getByRole('region', { name: 'Selection' }).getByRole('button', { name });
     await page.getByLabel('Select all rows').check();
@@ -61,13 +63,16 @@ describe('the queue view', () => {
     await button('Delete').click();
     await stage.confirm('Delete');
     assert.deepEqual(
-      web.state.commands.slice(-3).map(({ name }) => name),
-      ['retry', 'stop', 'remove'],
+      (await web.changes()).map(({ kind }) => kind),
+      ['QueuedMailRetried', 'QueuedMailStopped', 'QueuedMailDeleted'],
     );
+    await eventually('still queued', async () => (await queuedMessages(web)).length === 0);
   });
 
   it('bounces all mail for a domain, with a reason and a text for the senders', async () => {
-    const { page } = stage;
+    const { page, web } = stage;
+    await addDeferredMessage(web);
+    await page.reload();
     await page.getByRole('button', { name: 'By domain' }).click();
     await page.getByRole('columnheader', { name: '1–4 h' }).waitFor();
     await stage.check('queue domains');
@@ -78,6 +83,7 @@ describe('the queue view', () => {
     await dialog.getByLabel('Reason').fill('they told us');
     await dialog.getByRole('button', { name: 'Bounce', exact: true }).click();
     await page.getByText('1 message for partner.example bounced').waitFor();
+    await arrival(web, ANNA, 'This company has closed.');
     assert.deepEqual(stage.complaints, []);
   });
 });

@@ -10,7 +10,12 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
 import type { ClusterMemberRow } from '#node/admin/features/system/cluster/cluster-types.ts';
-import { degraded, newcomer, pairWithWitness } from '../../support/node/admin/server/demo-cluster.ts';
+import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
+import {
+  degraded,
+  newcomer,
+  pairWithWitness,
+} from '../../support/node/admin/server/fake-cluster/cluster-states.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { chooseFor, isOffered } from './member-menu.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
@@ -22,11 +27,13 @@ const three = { ...pairWithWitness, condition: 'gateway-gone', members: [self, s
 
 describe('a replacement on the cluster page', () => {
   let stage: PageStage;
+  let fake: FakeCluster;
   let page: Page;
   let web: RunningWeb;
   before(async () => {
     stage = await pageStage();
     ({ page, web } = stage);
+    fake = fakeCluster(stage.web);
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -35,11 +42,11 @@ describe('a replacement on the cluster page', () => {
   /** Looks for the toast, because the page beneath may briefly show the same text. */
   const told = (text: string): Promise<void> => page.getByRole('alert').getByText(text).first().waitFor();
   const joins = (member: ClusterMemberRow): void => {
-    const { cluster } = web.state;
-    web.state.cluster = { ...cluster, members: [...cluster.members, member] };
+    const { cluster } = fake;
+    fake.cluster = { ...cluster, members: [...cluster.members, member] };
   };
   const commands = (from: number): string[] =>
-    web.state.commands.slice(from).map(({ name, by }) => `${name}: ${by.reason}`);
+    fake.commands.slice(from).map(({ name, by }) => `${name}: ${by.reason}`);
   const begin = async (name: string, why: string): Promise<void> => {
     await dialog().getByLabel('Reason').fill(why);
     await dialog().getByLabel(`Type ${name} to confirm`).fill(name);
@@ -48,8 +55,8 @@ describe('a replacement on the cluster page', () => {
   };
 
   it('goes through its steps, and resumes after being closed', async () => {
-    web.state.cluster = { ...three, warnings: [], progress: [], divergences: [] };
-    const from = web.state.commands.length;
+    fake.cluster = { ...three, warnings: [], progress: [], divergences: [] };
+    const from = fake.commands.length;
     await page.goto(`${web.url}/cluster`);
     assert.equal(await isOffered(page, 'gw-1', 'Replace'), false, 'itself');
     await chooseFor(page, 'gw-3', 'Replace');
@@ -70,50 +77,50 @@ describe('a replacement on the cluster page', () => {
 
     joins({ ...newcomer, engine: null, alive: false, behind: null });
     await page.getByText('gw-4 has joined but is not running yet').waitFor();
-    web.state.cluster = { ...three, members: [...three.members, { ...newcomer, behind: 1200 }] };
+    fake.cluster = { ...three, members: [...three.members, { ...newcomer, behind: 1200 }] };
     await page.reload();
     await page.getByRole('button', { name: 'Continue' }).click();
     await dialog().getByText('gw-4 is catching up: 1200 events remaining').waitFor();
     await stage.check('replace-behind', NARROW);
-    web.state.cluster = { ...three, members: [...three.members, newcomer] };
+    fake.cluster = { ...three, members: [...three.members, newcomer] };
     await told('gw-3 has been replaced');
     await dialog().waitFor({ state: 'detached' });
     assert.deepEqual(commands(from), [`replace ${LOST}: disk broken`, 'token gateway: disk broken']);
     assert.deepEqual(
-      web.state.cluster.members.map(({ name, role }) => `${name} ${role}`),
+      fake.cluster.members.map(({ name, role }) => `${name} ${role}`),
       ['gw-1 voter', 'gw-2 voter', 'gw-4 voter'],
     );
   });
 
   it('lets the existing member hand over its messages first, and shows the progress', async () => {
     const spare = { ...newcomer, name: 'gw-4' };
-    web.state.cluster = { ...three, members: [self, second, { ...third, alive: true }, spare] };
-    web.state.drain = { ...web.state.drain, draining: false, left: 5, handedOver: 0 };
-    const from = web.state.commands.length;
+    fake.cluster = { ...three, members: [self, second, { ...third, alive: true }, spare] };
+    fake.drain = { ...fake.drain, draining: false, left: 5, handedOver: 0 };
+    const from = fake.commands.length;
     await page.goto(`${web.url}/cluster`);
     await chooseFor(page, 'gw-3', 'Replace');
     await page.getByText('gw-4 is online, has the full event log').waitFor();
     await begin('gw-3', 'an old machine');
     await dialog().getByText('5 messages remaining').waitFor();
     await stage.check('replace-drain', NARROW);
-    const { cluster, drain } = web.state;
+    const { cluster, drain } = fake;
     const givenUp = '5 messages are left, and nothing has moved for a minute';
-    web.state.cluster = { ...cluster, departure: { ...cluster.departure!, givenUp } };
+    fake.cluster = { ...cluster, departure: { ...cluster.departure!, givenUp } };
     await dialog().getByText(givenUp).waitFor();
     await stage.check('replace-given-up', NARROW);
     await stage.readableInDark('replace-given-up');
     await dialog().getByRole('button', { name: 'Try again' }).click();
     await dialog().getByText('5 messages remaining,').first().waitFor();
     await dialog().getByRole('button', { name: 'Close' }).last().click();
-    web.state.drain = { ...drain, left: 0, handedOver: 5 };
+    fake.drain = { ...drain, left: 0, handedOver: 5 };
     await told('gw-3 has been replaced');
     assert.deepEqual(commands(from), [`replace ${LOST}: an old machine`, `replace ${LOST}: an old machine`]);
   });
 
   it('removes a witness first, then asks for the new one', async () => {
-    web.state.cluster = pairWithWitness;
+    fake.cluster = pairWithWitness;
     const witness = pairWithWitness.members[2]!;
-    const from = web.state.commands.length;
+    const from = fake.commands.length;
     await page.goto(`${web.url}/cluster`);
     await chooseFor(page, 'witness-1', 'Replace');
     await page.getByText('in the meantime, one gateway votes').waitFor();
@@ -123,7 +130,7 @@ describe('a replacement on the cluster page', () => {
     await dialog().getByText('sealgate witness join 192.0.2.10:2528 SG1.').waitFor();
     await stage.check('replace-witness', NARROW);
     const again = { ...witness, node: 'witness-2-0000000a', name: 'witness-2' };
-    web.state.cluster = { ...pairWithWitness, members: [self, second, again] };
+    fake.cluster = { ...pairWithWitness, members: [self, second, again] };
     await told('witness-1 has been replaced');
     assert.deepEqual(
       commands(from).map((command) => command.split(':')[0]),
@@ -132,7 +139,7 @@ describe('a replacement on the cluster page', () => {
   });
 
   it('is cancelled with a reason', async () => {
-    web.state.cluster = { ...three, warnings: [], progress: [], divergences: [] };
+    fake.cluster = { ...three, warnings: [], progress: [], divergences: [] };
     await page.goto(`${web.url}/cluster`);
     await chooseFor(page, 'gw-3', 'Replace');
     await begin('gw-3', 'disk broken');
@@ -148,7 +155,7 @@ describe('a replacement on the cluster page', () => {
 
   it('cancels a new generation while that is still possible', async () => {
     const making = 'a new generation is being created';
-    web.state.cluster = { ...degraded['no-majority'], reason: making, progress: [making], mayCallOff: true };
+    fake.cluster = { ...degraded['no-majority'], reason: making, progress: [making], mayCallOff: true };
     await page.goto(`${web.url}/cluster`);
     await page.getByRole('button', { name: 'Cancel recovery' }).click();
     await dialog().getByLabel('Reason').fill('they are back');
@@ -156,7 +163,7 @@ describe('a replacement on the cluster page', () => {
     await dialog().getByRole('button', { name: 'Cancel recovery' }).click();
     await page.getByText('this gateway is waiting for a majority again').last().waitFor();
     assert.deepEqual(commands(-1), ['recovery called off: they are back']);
-    web.state.cluster = pairWithWitness;
+    fake.cluster = pairWithWitness;
   });
 
   it('causes no browser errors', () => {

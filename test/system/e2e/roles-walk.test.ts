@@ -29,15 +29,20 @@ describe('the pages in each role', () => {
     stage = await pageStage();
     ({ page } = stage);
     await watchCalls(page);
-    await stage.signIn();
+    await stage.web.addOperator('walker', ['administrator']);
+    await stage.signIn('walker');
     everyPage = await menuRoutes(page);
   });
   after(() => stage?.dispose());
 
   /** The session stays valid, because roles are looked up on each request. */
   async function become(rights: object): Promise<void> {
-    const { operators } = stage.web.state;
-    operators.set('admin', { ...operators.get('admin')!, permissions: [], ...rights });
+    await stage.web.admin.change('operators.setRoles', {
+      id: 'walker',
+      ownRoles: [],
+      ...rights,
+      reason: 'test',
+    });
     await page.goto(`${stage.web.url}/password`);
     await page.locator('main h1').waitFor();
   }
@@ -78,7 +83,12 @@ describe('the pages in each role', () => {
   it('each permission alone leads to pages that work', async () => {
     const areas = new Map(PERMISSIONS.map(({ area, name }) => [area, name])); // Uses the permission to change, where there is one.
     for (const permission of areas.values()) {
-      await become({ roles: [], permissions: [permission] });
+      await stage.web.admin.change('roles.set', {
+        name: 'single',
+        permissions: [permission],
+        reason: 'test',
+      });
+      await become({ roles: [], ownRoles: ['single'] });
       const offered = await walk().catch((error: Error) => assert.fail(`${permission}: ${error.message}`));
       // E-discovery runs on the command line, and only its approval is in the admin UI.
       const isOwnPage = (path: string): boolean =>

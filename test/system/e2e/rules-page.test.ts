@@ -3,9 +3,22 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { DEFAULT_RULE_SET } from '#domain/policy/default-rule-set.ts';
+import type { RuleSet } from '#domain/policy/rule-set.ts';
+import {
+  ANNA,
+  addPetrasCertificate,
+  addSmimeKeys,
+  addUsers,
+  PETRA,
+  policyState,
+  saveDraft as saveDraftByCli,
+} from '#test/support/node/admin/server/seed.ts';
+import { arrival, sendFromAnna } from '#test/support/node/admin/server/seed-mail.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
@@ -14,13 +27,25 @@ describe('the policy page', () => {
   let page: Page;
   let web: RunningWeb;
   before(async () => {
-    stage = await pageStage();
+    stage = await pageStage({ withMail: true });
     ({ page, web } = stage);
+    await addUsers(web);
+    await addSmimeKeys(web);
+    await addPetrasCertificate(web);
+    await web.admin.change('certificates.chooseProfile', {
+      address: PETRA,
+      profile: 'automatic',
+      headers: 'hidden',
+    });
+    await sendFromAnna(web, [PETRA]);
+    await arrival(web, PETRA);
     await stage.signIn();
   });
   after(() => stage?.dispose());
   const accessible = (name: string): Promise<void> => stage.accessible(name);
   const shot = (name: string): Promise<void> => stage.shot(name);
+  const published = async () => (await policyState(web)).published!.book;
+  const savedDraft = async () => (await policyState(web)).draft!.book;
 
   const press = (name: string): Promise<void> =>
     page.getByRole('button', { name, exact: true }).last().click();
@@ -42,9 +67,38 @@ describe('the policy page', () => {
     await page.getByRole('button', { name: button }).first().waitFor({ state: 'detached' });
   }
 
-  it('takes a rule from the side panel to publication, and warns about lost protection', async () => {
+  it('compares a draft with recent mail, and warns about lost protection', async () => {
+    const passes = [{ actions: [{ do: 'nothing' }] }];
+    const rules = [
+      { name: 'Press releases', when: { subjectContains: 'offer' }, passes },
+      { name: 'Projects', when: { header: { name: 'X-Project', matches: 'a*' } }, passes },
+    ];
+    await saveDraftByCli(web, {
+      ...DEFAULT_RULE_SET,
+      rules: [...rules, ...DEFAULT_RULE_SET.rules],
+    } as RuleSet);
     await page.goto(`${web.url}/rules`);
-    const hits = page.getByRole('link', { name: /^1,280/ });
+    await tab('Changes');
+    await page.getByText('Sent unencrypted: 1 recipient').waitFor();
+    await stage.check('rule changes');
+    await press('Publish');
+    const dialog = page.getByRole('dialog');
+    await dialog.getByText('Checked 1 message').waitFor();
+    await dialog.getByRole('alert').getByText('Mail would lose its encryption').waitFor();
+    await dialog.getByRole('alert').getByText('Mail would lose its signature').waitFor();
+    await saveDraftByCli(web, {
+      ...DEFAULT_RULE_SET,
+      rules: [rules[1], ...DEFAULT_RULE_SET.rules],
+    } as RuleSet);
+    await page.reload();
+    await tab('Changes');
+    await page.getByText('The header field x-project was not recorded').waitFor();
+    await web.admin.change('policy.discardDraft', { version: (await policyState(web)).version });
+  });
+
+  it('takes a rule from the side panel to publication, and tests a message', async () => {
+    await page.goto(`${web.url}/rules`);
+    const hits = page.getByRole('link', { name: /^1\b/ });
     assert.match((await hits.getAttribute('href')) ?? '', /^\/mails\?.*rule=Outgoing/);
     await add('Custom rule');
     const actions = page.getByLabel('Action', { exact: true });
@@ -75,21 +129,18 @@ describe('the policy page', () => {
     await saveDraft();
     await tab('Changes');
     await page.getByText('name: Confidential').waitFor();
-    await page.getByText('Sent unencrypted: 3 recipients').waitFor();
-    await page.getByText('The header field x-project was not recorded').waitFor();
-    await stage.check('rule changes');
+
     await press('Publish');
     const dialog = page.getByRole('dialog');
     await dialog.getByText('Added at position 1: Confidential').waitFor();
-    await dialog.getByText('Checked 1,000 messages').waitFor();
-    await dialog.getByRole('alert').getByText('Mail would lose its encryption').waitFor();
-    await dialog.getByRole('alert').getByText('Mail would lose its signature').waitFor();
-    await stage.confirm('Publish anyway');
-    assert.equal(web.state.published.rules[0]?.name, 'Confidential');
-    assert.equal(web.state.commands.at(-1)?.by.reason, 'because of Publish anyway');
+
+    await stage.confirm('Publish');
+    assert.equal((await published()).rules[0]?.name, 'Confidential');
+    assert.equal((await web.lastChange())?.reason, 'because of Publish');
     await page.getByRole('tab', { name: 'Test a message' }).click();
+    await page.getByLabel('Sender', { exact: true }).fill(ANNA);
     await page.getByLabel('Recipients').fill('petra@partner.example');
-    await page.getByLabel('Arrival time').fill('2026-12-24T18:00');
+    await page.getByLabel('Arrival time').fill(new Date(Date.now() + 86_400_000).toISOString().slice(0, 16));
     await page.getByRole('button', { name: 'Run test' }).click();
     await page.getByText('Encrypted and signed with S/MIME').waitFor();
     await page.getByText('Found: outgoing').last().waitFor();
@@ -134,7 +185,7 @@ describe('the policy page', () => {
     await page.getByLabel('Entries in list board', { exact: true }).fill('ceo@example.org');
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is an unpublished draft').waitFor();
-    const { draft } = web.state;
+    const draft = await savedDraft();
     assert.deepEqual(draft?.lists, { board: ['ceo@example.org'] });
     assert.deepEqual(draft?.days, { holidays: ['12-25', '2026-12-24 to 2027-01-06'] });
     assert.deepEqual(draft?.commands.send_keys, ['send_keys', 'schlüssel']);
@@ -169,10 +220,10 @@ describe('the policy page', () => {
     await tryIt.click();
     await page.getByText('larger than 10 MB').waitFor();
     await page.getByRole('button', { name: 'Remove file' }).click();
-    const mail = Buffer.from('From: alice@example.org\nTo: petra@partner.example\n\nhello');
+    const mail = Buffer.from('From: alice@example.org\nTo: read@from-the-file.example\n\nhello');
     await choose.setInputFiles({ name: 'offer.eml', mimeType: 'message/rfc822', buffer: mail });
     await tryIt.click();
-    await page.getByText('read@from-the-file.example').waitFor();
+    await page.getByText('read@from-the-file.example').first().waitFor();
     await accessible('dry run of a file');
     await shot('dry-run-file');
   });
@@ -191,7 +242,7 @@ describe('the policy page', () => {
     await press('Done');
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is no rule for incoming mail').waitFor();
-    const all = web.state.draft?.rules[0]?.when;
+    const all = (await savedDraft()).rules[0]?.when;
     assert.deepEqual(all && 'all' in all && all.all.at(-1), {
       sender: ['a@example.org', 'b@example.org', 'Doe, Jo <jo@example.org>'],
     });
@@ -245,26 +296,23 @@ describe('the policy page', () => {
     assert.equal(await toggle('Salaries').isChecked(), true);
     await page.goto(`${web.url}/rules`);
     await saveDraft();
-    assert.equal(web.state.draft?.rules[1]?.disabled, true);
+    assert.equal((await savedDraft()).rules[1]?.disabled, true);
   });
 
   it("does not overwrite a colleague's newer draft without asking", async () => {
     await flip('Salaries');
-    const theirs = { ...web.state.draft!, detachKeys: true };
-    web.state.draft = theirs;
-    web.state.version += 1;
+    const theirs = { ...(await savedDraft()), detachKeys: true };
+    await saveDraftByCli(web, theirs);
     await press('Save draft');
     await page.getByText('The rules were changed while you were editing').waitFor();
-    assert.equal(web.state.draft, theirs);
+    assert.deepEqual(await savedDraft(), theirs);
     assert.equal(await page.getByRole('button', { name: /^(Save draft|Publish)$/ }).count(), 0);
     await press('Keep my version');
     await page.getByRole('dialog').getByText('Attached key files').waitFor();
     await page.getByRole('dialog').getByRole('button', { name: 'Keep my version' }).click();
     await saveDraft();
-    assert.deepEqual(
-      [web.state.draft.detachKeys, web.state.draft.rules[1]?.disabled],
-      [undefined, undefined],
-    );
+    const mine = await savedDraft();
+    assert.deepEqual([mine.detachKeys, mine.rules[1]?.disabled], [undefined, undefined]);
     await flip('Salaries');
     await discard('Discard my changes');
     assert.equal(await toggle('Salaries').isChecked(), true);
@@ -308,16 +356,16 @@ describe('the policy page', () => {
     await press('Schedule');
     await page.getByLabel('Publish at').fill(from);
     await stage.confirm('Schedule anyway');
-    assert.equal(web.state.commands.at(-1)?.name, `schedule ${Date.parse(`${from}Z`)}`);
+    assert.equal((await policyState(web)).draft?.schedule?.fromMs, Date.parse(`${from}Z`));
     await page.getByText('This draft will be published on').waitFor();
     await shot('rule-scheduled');
     await press('Unschedule');
     await stage.confirm('Unschedule');
-    assert.equal(web.state.commands.at(-1)?.name, 'schedule null');
+    assert.equal((await policyState(web)).draft?.schedule, null);
     await press('Roll back');
     await page.getByRole('dialog').getByText('Deleted: Confidential').waitFor();
     await stage.confirm('Roll back');
-    assert.notEqual(web.state.published.rules[0]?.name, 'Confidential');
+    assert.notEqual((await published()).rules[0]?.name, 'Confidential');
   });
 
   it('causes no browser errors, except for the one rejected save', () => {

@@ -25,7 +25,7 @@ describe('signing in to the admin UI', () => {
   const press = (name: string) => page.getByRole('button', { name, exact: true }).last().click();
   const nextCode = (): string => {
     stage.web.advance(30_000);
-    return totpCode(secret, Math.floor(stage.web.state.signIn.nowMs() / 30_000));
+    return totpCode(secret, Math.floor(stage.web.deps.nowMs() / 30_000));
   };
   async function withReason(action: string): Promise<void> {
     await page.getByLabel('Reason').fill('asked for by the audit');
@@ -35,6 +35,7 @@ describe('signing in to the admin UI', () => {
   before(async () => {
     stage = await pageStage();
     ({ page } = stage);
+    stage.web.stopClock();
     provider = await identityProvider([stage.web.url]); // 127.0.0.1 and localhost are different sites.
     const chromium = await page.context().newCDPSession(page);
     await chromium.send('WebAuthn.enable');
@@ -53,7 +54,7 @@ describe('signing in to the admin UI', () => {
     await page.goto(`${stage.web.url}/operators/sign-in`);
     await page.getByRole('switch', { name: 'Require two-factor authentication' }).click();
     await page.getByRole('switch', { name: 'Require reauthentication' }).click();
-    await page.getByLabel('Validity of initial passwords').fill('72');
+    await page.getByLabel('Validity of initial passwords').fill('48');
     await page.getByLabel('Rate limit').fill('3000');
     await stage.check('sign-in-policy');
     await press('Save');
@@ -67,8 +68,8 @@ describe('signing in to the admin UI', () => {
     await stage.check('sign-in-recovery-codes');
     await press('I have saved this');
     await page.getByText('Recovery codes: 8').waitFor();
-    const { initialPasswordHours, callsPerMinute } = stage.web.state.signIn.models.signIn.settings.policy;
-    assert.deepEqual([initialPasswordHours, callsPerMinute], [72, 3000]);
+    const { initialPasswordHours, callsPerMinute } = stage.web.deps.models.signIn.settings.policy;
+    assert.deepEqual([initialPasswordHours, callsPerMinute], [48, 3000]);
   });
 
   it('reauthenticates before a dangerous action, and then continues automatically', async () => {

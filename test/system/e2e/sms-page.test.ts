@@ -3,17 +3,27 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import type { ExchangeRequest } from '#node/platform/fetch/port.ts';
+import { policyState } from '#test/support/node/admin/server/seed.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
 describe('SMS in the admin UI', () => {
   let stage: PageStage;
   let page: Page;
+  const sent: ExchangeRequest[] = [];
   before(async () => {
     stage = await pageStage();
     ({ page } = stage);
+    const provider = { kind: 'http', url: 'https://sms.example/send?to={number}&text={text}&key={secret}' };
+    await stage.web.admin.change('sms.set', { settings: { provider }, secret: 'former', reason: 'test' });
+    stage.web.network.exchange = async (request) => {
+      sent.push(request);
+      return { kind: 'ok', status: 200, headers: {}, bytes: new Uint8Array() };
+    };
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -36,6 +46,7 @@ describe('SMS in the admin UI', () => {
     await page.getByRole('textbox', { name: 'Mobile number' }).fill('+41791234567');
     await page.getByRole('button', { name: 'Send test SMS' }).click();
     await page.getByText('The provider has accepted the SMS').waitFor();
+    assert.equal(JSON.parse(Buffer.from(sent[0]!.body!).toString()).to, '+41791234567');
     assert.equal(await page.getByLabel('Allowed countries').inputValue(), '+41, +49');
     assert.equal(await page.getByLabel('Password or API key').inputValue(), '');
     await stage.check('sms');
@@ -65,6 +76,6 @@ describe('SMS in the admin UI', () => {
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is an unpublished draft').waitFor();
     await page.getByText('sign-in: Password, Code by SMS').first().waitFor();
-    assert.match(JSON.stringify(stage.web.state.draft), /"signIn":\["password","sms"\]/);
+    assert.match(JSON.stringify((await policyState(stage.web)).draft?.book), /"signIn":\["password","sms"\]/);
   });
 });

@@ -3,24 +3,33 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import type { ServerList } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
+import { fakeHost, fakeServerCertificates } from '#test/support/node/admin/server/fake-host.ts';
+import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
-
-const DAY_MS = 86_400_000;
 
 describe('the system pages', () => {
   let stage: PageStage;
   let page: Page;
+  let commands: readonly string[];
+  const files = serverFiles();
   before(async () => {
-    stage = await pageStage();
+    stage = await pageStage({
+      settings: { receive: { tlsCertificate: files.path('ending.pem'), tlsKey: files.path('server.key') } },
+    });
     page = stage.page;
     await stage.signIn();
   });
-  after(() => stage?.dispose());
+  after(async () => {
+    await stage?.dispose();
+    files.remove();
+  });
 
-  const lastCommand = (): string | undefined => stage.web.state.commands.at(-1)?.name;
+  const lastCommand = (): string | undefined => commands.at(-1);
   const press = (name: string): Promise<void> =>
     page.getByRole('button', { name, exact: true }).last().click();
 
@@ -31,30 +40,33 @@ describe('the system pages', () => {
   }
 
   it('lead from the alert about an expiring certificate to its replacement', async () => {
-    const ending = { count: 1, name: 'receive.tlsCertificate', endsAtMs: Date.now() + DAY_MS };
-    Object.assign(stage.web.state, { status: { ...stage.web.state.status, ending } });
-    await page.reload();
+    const receive = async () =>
+      (await stage.web.admin.query<ServerList>('serverCertificates.list')).rows.find(
+        ({ server }) => server === 'receive',
+      );
     await page.locator('.sg-notice a[href="/system/certificates"]').click();
     await press('Upload');
-    const files = ['a.pem', 'a.key'].map((name) => ({
-      name,
-      mimeType: 'text/plain',
-      buffer: Buffer.from(name),
-    }));
-    await page.locator('input[type=file]').setInputFiles(files);
+    await page
+      .locator('input[type=file]')
+      .setInputFiles(['server.pem', 'middle.pem', 'server.key'].map(files.path));
     await confirm('Install');
-    assert.equal(lastCommand(), 'machine receive upload 2');
+    assert.equal((await receive())?.source, 'uploaded');
     await press('Order via ACME');
     await page.getByLabel('I agree to this CA’s terms').check();
     await stage.shot('acme');
     await confirm('Order');
-    await page.getByText('Ordering from').waitFor();
-    assert.equal(lastCommand(), 'machine receive order gateway.example.org');
+    await page
+      .getByText(/Ordering from|ECONNREFUSED/)
+      .first()
+      .waitFor();
+    assert.deepEqual((await receive())?.acme?.names, ['gateway.example.org']);
     await stage.check('tls certificates');
     await stage.readableInDark('tls certificates');
   });
 
   it("share a certificate between the gateways, and drop this gateway's override", async () => {
+    commands = fakeServerCertificates(stage.web);
+    await page.reload();
     await press('Upload');
     await page.getByLabel('All gateways').check();
     await page
@@ -71,6 +83,7 @@ describe('the system pages', () => {
   });
 
   it('shut down a gateway that the cluster needs only after confirmation', async () => {
+    commands = fakeHost(stage.web);
     await page.goto(`${stage.web.url}/system/machines`);
     await press('Shut down');
     const dialog = page.getByRole('dialog');

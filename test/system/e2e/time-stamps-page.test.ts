@@ -3,9 +3,12 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import { policyState } from '#test/support/node/admin/server/seed.ts';
+import { opensslClock, serveClock } from '#test/support/node/formats/crypto/time-stamp/openssl-clock.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 
@@ -20,14 +23,21 @@ describe('the time stamps page', () => {
   });
   after(() => stage?.dispose());
 
-  it('tests the servers and reports what is wrong', async () => {
+  it('tests the servers and reports what is wrong', async (t) => {
+    const clock = opensslClock();
+    t.after(clock.remove);
+    const server = await serveClock(clock);
+    t.after(() => server.close());
+    const trusted = { base64: clock.root.toString('base64') };
+    for (const url of [server.url, 'https://clock.example/'])
+      await web.admin.change('timeStamps.set', { url, trusted, reason: 'test' });
     await page.goto(`${web.url}/certificates`);
     await page.getByRole('link', { name: 'Timestamps' }).click();
     const tries = page.getByRole('button', { name: 'Test', exact: true });
     await tries.first().click();
-    await page.getByText('from CN=Time Server 3').waitFor();
+    await page.getByText(/from .*CN=/).waitFor();
     await tries.nth(1).click();
-    await page.getByText('No timestamp: connect ECONNREFUSED').waitFor();
+    await page.getByText(/No timestamp: .*ECONNREFUSED/).waitFor();
     await stage.check('time stamps');
     await stage.readableInDark('time stamps');
   });
@@ -46,10 +56,10 @@ describe('the time stamps page', () => {
     await page.getByLabel('Reason').fill('contract ended');
     await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
     await page.getByText('https://third.example/tsa', { exact: true }).waitFor({ state: 'detached' });
-    assert.deepEqual(
-      web.state.commands.map(({ name }) => name).filter((name) => name.includes('time stamp')),
-      ['set time stamp server', 'remove time stamp server'],
-    );
+    assert.deepEqual(await web.changes(), [
+      { kind: 'TimeStampServerSet', reason: 'contract 7' },
+      { kind: 'TimeStampServerRemoved', reason: 'contract ended' },
+    ]);
   });
 
   it('lets a rule request a time stamp', async () => {
@@ -61,7 +71,9 @@ describe('the time stamps page', () => {
     await page.getByRole('button', { name: 'Save draft' }).click();
     await page.getByText('There is an unpublished draft').waitFor();
     await page.getByText('always with a timestamp').first().waitFor();
-    const sign = web.state.draft?.rules.flatMap((rule) => rule.passes[0]?.actions[0] ?? []);
+    const sign = (await policyState(web)).draft?.book.rules.flatMap(
+      (rule) => rule.passes[0]?.actions[0] ?? [],
+    );
     assert.ok(sign?.some((action) => action.do === 'sign' && action.timeStamp === 'required'));
   });
 });

@@ -3,8 +3,12 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { LEA, publishRules } from '#test/support/node/admin/server/seed.ts';
+import { addHeldMessage, HOLD_WITHOUT_KEY } from '#test/support/node/admin/server/seed-mail.ts';
+import { writeJournals } from '#test/support/node/admin/server/trace-fixture.ts';
 import { journals } from '../../support/node/admin/server/trace-fixture.ts';
 import { append, traceMessage, traceRejection } from '../../support/node/admin/server/tracked-messages.ts';
 import { DESK, type PageStage, pageStage } from './page-stage.ts';
@@ -16,9 +20,11 @@ const idOf = (n: number): string => `gateway-1.1.01JDC0B${String(n).padStart(19,
 
 describe('message tracking', () => {
   let stage: PageStage;
+  let heldId: string;
   before(async () => {
-    stage = await pageStage();
-    const { layout, state } = stage.web;
+    stage = await pageStage({ withMail: true });
+    const { layout } = stage.web;
+    writeJournals(layout);
     const add = (n: number, to: Record<string, string>, more = {}): void =>
       traceMessage(layout.trace, {
         spoolId: idOf(n),
@@ -36,16 +42,8 @@ describe('message tracking', () => {
     for (let n = 7; n < 40; n++)
       add(n, { [`referrals-${n}@university-hospital.example`]: 'openpgp encrypted' });
     traceRejection(layout.trace, NOW - 1.5 * MINUTE_MS, 'eva.winter@insurer.example', 'nobody@example.org');
-    const envelope = { sender: 'anna.lindqvist@example.org', recipients: ['keyless@old.example'] };
-    const why = { reason: 'recipient-key-missing', rule: null, kind: 'key' } as const;
-    state.held.push({
-      ...envelope,
-      ...why,
-      holdId: `${idOf(4)}.0123456789ab`,
-      spoolId: idOf(4),
-      sizeBytes: 1,
-      heldAtMs: NOW,
-    });
+    await publishRules(stage.web, HOLD_WITHOUT_KEY);
+    heldId = (await addHeldMessage(stage.web, [LEA])).spoolId;
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -59,7 +57,7 @@ describe('message tracking', () => {
     const { page, web } = stage;
     await page.setViewportSize({ width: 1440, height: 900 });
     await page.goto(`${web.url}/mails`);
-    await shows(43);
+    await shows(44);
     await stage.shot('tracking 1440');
     const boxes = await Promise.all((await page.locator('tbody tr').all()).map((one) => one.boundingBox()));
     const visible = boxes.filter((box) => box && box.y >= 0 && box.y + box.height <= 900).length;
@@ -92,7 +90,7 @@ describe('message tracking', () => {
     await shows(1);
     assert.equal(await page.getByLabel('Search', { exact: true }).inputValue(), 'patient');
     await page.getByRole('button', { name: 'Clear filters' }).click();
-    await shows(43);
+    await shows(44);
     assert.equal(await page.getByLabel('Search', { exact: true }).inputValue(), '');
   });
 
@@ -119,9 +117,11 @@ describe('message tracking', () => {
   it('opens the trace beside the table, and closes it with the back button', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails`);
-    await row('Quarantined 1/2').getByRole('cell', { name: 'Outbound' }).click();
+    await row(/lea@.*Quarantined/)
+      .getByRole('cell', { name: 'Outbound' })
+      .click();
     await page.getByRole('dialog').getByRole('button', { name: 'Release' }).waitFor();
-    assert.equal(new URL(page.url()).searchParams.get('open'), idOf(4));
+    assert.equal(new URL(page.url()).searchParams.get('open'), heldId);
     await stage.check('tracking panel');
     await page.goBack();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
@@ -129,22 +129,23 @@ describe('message tracking', () => {
 
   it('reports the selected messages that an action has not changed', async () => {
     const { page, web } = stage;
+
     await page.getByLabel('Select all rows').check();
-    await page.getByText('3 selected').waitFor();
+    await page.getByText('4 selected').waitFor();
     await page.getByRole('region', { name: 'Selection' }).getByRole('button', { name: 'Release' }).click();
-    await page.getByText('Message released and queued for delivery').waitFor();
-    // One is deferred, and the other has left the quarantine without a trace.
-    await page.getByText('2 messages were not changed').waitFor();
-    assert.equal(web.state.commands.at(-1)?.name, 'release');
+    await page.getByText('Still quarantined').waitFor(); // There is still no key.
+    // One is deferred, and two have left the quarantine without a trace.
+    await page.getByText('3 messages were not changed').waitFor();
+    assert.equal((await web.lastChange())?.kind, 'HeldMailReleased');
   });
 
   it('ignores nonsense in the URL, and shows German texts without overflow', async () => {
     const { page, web } = stage;
     await page.goto(`${web.url}/mails?view=x&order=-y&left=z&since=soon&status=1&direction=up`);
-    await shows(43);
+    await shows(44);
     await page.goto(`${web.url}/mails`);
     await page.getByLabel('Language').selectOption('de');
-    await page.getByText('43 Einträge').waitFor();
+    await page.getByText('44 Einträge').waitFor();
     await stage.fitsWidth('tracking de');
     await stage.check('tracking de');
     assert.deepEqual(stage.complaints, []);

@@ -1,13 +1,17 @@
 /** An upgrade from the admin UI in a real browser: its plan, its progress, a failure, resuming and cancelling. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { UpgradeRow } from '#node/admin/features/system/upgrade/upgrade-service.ts';
+import { type FakeCluster, fakeCluster } from '#test/support/node/admin/server/fake-cluster/fake-cluster.ts';
 import { NARROW, type PageStage, pageStage } from './page-stage.ts';
 
 describe('an upgrade on the cluster page', () => {
   let stage: PageStage;
+  let fake: FakeCluster;
   before(async () => {
     stage = await pageStage();
+    fake = fakeCluster(stage.web);
     await stage.signIn();
   });
   after(() => stage?.dispose());
@@ -16,12 +20,12 @@ describe('an upgrade on the cluster page', () => {
   const press = (name: string): Promise<void> =>
     stage.page.getByRole('button', { name, exact: true }).click();
   const becomes = (change: Partial<UpgradeRow>): void => {
-    stage.web.state.upgrade = { ...stage.web.state.upgrade!, ...change };
+    fake.upgrade = { ...fake.upgrade!, ...change };
   };
 
   it('is planned, monitored, resumed and cancelled', async () => {
     const { page, web } = stage;
-    const from = web.state.commands.length;
+    const from = fake.commands.length;
     await page.goto(`${web.url}/cluster`);
     await shows('Version 0.1.0 is running on gw-2, gw-1.');
     await press('Upgrade');
@@ -52,7 +56,7 @@ describe('an upgrade on the cluster page', () => {
     await stage.confirm('Cancel upgrade');
     await shows('The upgrade to 0.2.0 was cancelled.');
     assert.deepEqual(
-      web.state.commands.slice(from).map(({ name }) => name),
+      fake.commands.slice(from).map(({ name }) => name),
       ['upgrade to 0.2.0', 'upgrade goes on without drain', 'upgrade called off'],
     );
     assert.deepEqual(stage.complaints, []);

@@ -1,32 +1,16 @@
-/** The import dialog on a real event log: column mapping, seats, keys and the downloaded result. */
+/** The import dialog: column mapping, seats, keys and the downloaded result. */
 import assert from 'node:assert/strict';
 import { text } from 'node:stream/consumers';
 import { after, before, it } from 'node:test';
-import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
-import { usersService } from '#node/admin/features/users/users/users-service.ts';
-import { createDirectoryCache } from '#node/mail/protect/directory/directory-cache.ts';
-import { type RealParts, realParts } from '../../support/node/admin/server/real-parts.ts';
 import { sheetOf, workbookOf } from '../../support/node/admin/workbook.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
 
-let real: RealParts;
 let stage: PageStage;
 before(async () => {
-  real = await realParts();
-  const fetch = { searchDirectory: () => assert.fail(), changeDirectory: () => assert.fail() };
-  const parts = { ...real.parts, fetch };
-  stage = await pageStage({
-    directory: directoryService({ ...parts, people: createDirectoryCache(parts) }),
-    people: usersService(parts),
-    certificates: certificatesService(parts),
-  });
+  stage = await pageStage();
   await stage.signIn();
 });
-after(async () => {
-  await stage?.dispose();
-  await real?.stop();
-});
+after(() => stage?.dispose());
 
 it('imports a workbook after its columns have been corrected', async () => {
   const { page } = stage;
@@ -52,7 +36,7 @@ it('imports a workbook after its columns have been corrected', async () => {
   await dialog.getByText('Attributes: department').waitFor();
   await dialog.getByText('Seats: 1 new, 0 already present, 1 without a seat').waitFor();
   await dialog.getByText('-Encoding UTF8').waitFor();
-  assert.equal(real.parts.models.people.person('zoe@example.org'), null);
+  assert.equal(stage.web.deps.models.people.person('zoe@example.org'), null);
   await page.setViewportSize({ ...PHONE, height: 2400 });
   await stage.readableInDark('user import');
   await stage.check('user import');

@@ -3,15 +3,33 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
 import { ROLES } from '#domain/admin/operators/role.ts';
+import { refusal } from '#node/admin/server/api/service-deps.ts';
+import {
+  addPdfPassword,
+  addPetrasCertificate,
+  addSmimeKeys,
+  addUsers,
+  addWebmailAccount,
+  importUsers,
+  PETRA,
+} from '#test/support/node/admin/server/seed.ts';
 import { type PageStage, pageStage } from './page-stage.ts';
 import { forbiddenCalls, navigate, watchCalls } from './routes.ts';
 
 let stage: PageStage;
 before(async () => {
-  stage = await pageStage();
+  stage = await pageStage({ settings: { send: { routes: [] }, publish: {} } });
+  const { web } = stage;
+  await addUsers(web);
+  await importUsers(web, 'Mail;Department;Groups\nanna@example.org;HR;Staff\n');
+  await addSmimeKeys(web);
+  await addPetrasCertificate(web);
+  await addPdfPassword(web);
+  await addWebmailAccount(web, PETRA);
   await watchCalls(stage.page);
   await stage.signIn();
 });
@@ -27,14 +45,15 @@ it('opens a user from the table, with keys, passwords, groups, messages and hist
   await page.getByRole('row', { name: /anna@example.org.*Anna Muster.*HR.*Staff.*active/ }).waitFor();
   await stage.check('users');
   await press('anna@example.org');
-  await section('Keys and certificates').getByText('Sealgate CA of gateway-1').waitFor();
+  await section('Keys and certificates').getByText('Example Mail CA').first().waitFor();
   await section('PDF passwords').getByRole('link', { name: 'petra@partner.example' }).waitFor();
   for (const name of ['Groups and attributes', 'Delegates', 'Recent messages', 'History'])
     await section(name).waitFor();
   await stage.check('user');
   await press('Generate keys');
+  await page.getByRole('dialog').getByLabel('OpenPGP').check();
   await stage.confirm('Generate keys');
-  assert.equal(stage.web.state.commands.at(-1)?.name, 'createKeys');
+  assert.equal((await stage.web.lastChange())?.reason, 'because of Generate keys');
 });
 
 it('restores the search of a table on Back, but not when the page is opened anew', async () => {
@@ -80,12 +99,11 @@ it('edits a domain in fields with visible labels', async () => {
   await press('Edit settings');
   for (const label of ['Recipient validation', 'Key publishing', 'Notification language'])
     await page.getByRole('dialog').locator('label', { hasText: label }).waitFor();
-  const { commands } = stage.web.state;
-  const count = commands.length;
+  const count = (await stage.web.changes()).length;
   await page.getByLabel('Notification language').selectOption('de');
   await press('Save');
   await page.getByText('Settings for example.org saved').waitFor();
-  assert.equal(commands.length, count + 1, 'only the changed setting is sent');
+  assert.equal((await stage.web.changes()).length, count + 1, 'only the changed setting is sent');
   assert.deepEqual(stage.complaints, []);
 });
 
@@ -100,25 +118,33 @@ it('says at the field why a name is rejected', async () => {
   await dialog.getByText('Enter at most 64 characters.', { exact: true }).waitFor();
 });
 
-it('names the users that a bulk removal could not remove', async () => {
+it('names the users that a bulk removal could not remove', async (t) => {
   const { page } = stage;
-  const { people } = stage.web.state;
-  people.set('gone@example.org', { name: 'Gone', enrolled: true });
+  const { admin } = stage.web;
+  const gone = { address: 'gone@example.org', reason: 'left' };
+  await admin.change('people.withdraw', { ...gone, address: 'ben@example.org' });
+  await admin.change('people.enroll', { ...gone, name: 'Gone' });
   await open('/people');
   await page.getByLabel('Select all rows on this page').check();
-  people.delete('gone@example.org');
+  const { withdraw } = stage.web.services.people;
+  t.mock.method(stage.web.services.people, 'withdraw', (...[request, by]: Parameters<typeof withdraw>) =>
+    request.address === gone.address ? Promise.reject(refusal('unknown')) : withdraw(request, by),
+  );
   await press('Remove');
   await page.getByRole('dialog').getByLabel('Reason').fill('left');
   await page.getByRole('dialog').getByRole('button', { name: 'Remove' }).click();
   await page.getByText('Could not remove 1/2: gone@example.org').waitFor();
-  assert.equal(people.get('anna@example.org')?.enrolled, false);
+  assert.partialDeepStrictEqual(await admin.query('people.get', { address: 'anna@example.org' }), {
+    state: 'removed',
+  });
 });
 
 it('shows each role only the sections that it may read', async () => {
   const { page, web } = stage;
   const paths = ['/domains/example.org', '/domains/partner.example', '/external-users/petra@partner.example'];
+  await web.addOperator('spare', ['administrator']);
   for (const role of ROLES.slice(1)) {
-    web.state.operators.set('admin', { ...web.state.operators.get('admin')!, roles: [role] });
+    await web.admin.change('operators.setRoles', { id: 'admin', roles: [role], reason: 'test' });
     await open('/password');
     await page.locator('main h1').waitFor();
     for (const path of [...paths, '/people/anna@example.org']) await navigate(page, path);

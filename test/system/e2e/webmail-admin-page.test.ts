@@ -4,11 +4,15 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
-import { appendFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import type { Page } from 'playwright-core';
+import type { WebmailState } from '#node/storage/queue/webmail-state.ts';
+import { addWebmailAccount, webmailToken } from '#test/support/node/admin/server/seed.ts';
+import { append } from '#test/support/node/admin/server/tracked-messages.ts';
 import type { RunningWeb } from '../../support/node/admin/server/running-web.ts';
 import { journals } from '../../support/node/admin/server/trace-fixture.ts';
 import { DESK, type PageStage, PHONE, pageStage } from './page-stage.ts';
@@ -17,6 +21,15 @@ const PETRA = 'petra@partner.example';
 const READ_ID = 'gateway-1.1.01JDC0A0000000000000000011';
 const UNREAD_ID = 'gateway-1.1.01JDC0A0000000000000000012';
 
+/** As `send` does once the server has responded. */
+function reportHealthy({ layout }: RunningWeb, name: string): void {
+  const counts = { mailboxes: 2, items: 42, itemsBytes: 3e8, posts: 0, freeBytes: 7e10, freeBytesMin: 3e8 };
+  const server = { name, problem: null, seenAtMs: Date.now(), counts, behindSinceMs: null };
+  const state: WebmailState = { v: 1, servers: [server], refusedPosts: 0 };
+  mkdirSync(dirname(layout.webmailState), { recursive: true });
+  writeFileSync(layout.webmailState, JSON.stringify(state));
+}
+
 describe('the webmail page', () => {
   let stage: PageStage;
   let page: Page;
@@ -24,13 +37,20 @@ describe('the webmail page', () => {
   before(async () => {
     stage = await pageStage();
     ({ page, web } = stage);
+    await web.admin.change('webmail.addServer', { name: 'dmz', token: webmailToken(8446) });
+    const policy = { ...web.deps.models.webmail.policy, url: 'https://mail.example.org/' };
+    await web.admin.change('webmail.setPolicy', { policy });
+    const settings = {
+      mailboxes: [{ address: 'office@example.org', label: 'Reception' }],
+      uploadLinks: true,
+    };
+    await web.admin.change('contact.setSettings', { settings });
+    for (const address of [PETRA, 'maria@client.example']) await addWebmailAccount(web, address);
+    await web.admin.change('webmail.resetPassword', { address: PETRA, reason: 'she has lost it' });
+    reportHealthy(web, 'dmz');
     await stage.signIn();
   });
   after(() => stage?.dispose());
-  const lastCommand = (): { name: string; reason: string } => {
-    const { name = '', by } = web.state.commands.at(-1) ?? {};
-    return { name, reason: by?.reason ?? '' };
-  };
 
   it('shows accounts, servers and settings', async () => {
     await page.goto(`${web.url}/webmail`);
@@ -59,15 +79,16 @@ describe('the webmail page', () => {
     await page.keyboard.press('Tab');
     await page.keyboard.press('Enter');
     const shown = page.getByRole('dialog', { name: 'New password for maria@client.example' });
-    await shown.getByText('k7qm-2xwd-9hta-0vbe').waitFor();
+    const password = await shown.locator('code').innerText();
+    assert.ok(password.length >= 12, password);
     await stage.accessible('the new password');
-    assert.deepEqual(lastCommand(), {
-      name: 'reset webmail maria@client.example',
+    assert.deepEqual(await web.lastChange(), {
+      kind: 'WebmailPasswordReset',
       reason: 'she has lost it, called back',
     });
     await page.keyboard.press('Escape');
     await shown.waitFor({ state: 'hidden' });
-    assert.equal(await page.getByText('k7qm-2xwd-9hta-0vbe').count(), 0);
+    assert.equal(await page.getByText(password).count(), 0);
   });
 
   it('shows the history of an account, and closes it', async () => {
@@ -82,8 +103,8 @@ describe('the webmail page', () => {
     await dialog.getByLabel('Reason').fill('client has left');
     await dialog.getByRole('button', { name: 'Close account' }).click();
     await page.getByText('Account petra@partner.example closed').waitFor();
-    assert.deepEqual(lastCommand(), {
-      name: 'close webmail petra@partner.example',
+    assert.deepEqual(await web.lastChange(), {
+      kind: 'WebmailAccountClosed',
       reason: 'client has left',
     });
   });
@@ -104,7 +125,7 @@ describe('the webmail page', () => {
     await page.getByRole('dialog').getByRole('button', { name: 'Turn off' }).click();
     await page.getByText('Each gateway runs a server').waitFor();
     await page.getByRole('dialog').waitFor({ state: 'hidden' });
-    assert.deepEqual(lastCommand(), { name: 'turn built-in webmail off', reason: 'moved to the DMZ' });
+    assert.deepEqual(await web.lastChange(), { kind: 'SettingsChanged', reason: 'moved to the DMZ' });
   });
 
   it('warns that one server is not enough, and adds another by its token', async () => {
@@ -123,7 +144,7 @@ describe('the webmail page', () => {
     await stage.shot('webmail-add-phone');
     await page.setViewportSize(DESK);
     await stage.shot('webmail-add');
-    await dialog.getByLabel('Server token').fill('SGW1.abc');
+    await dialog.getByLabel('Server token').fill(webmailToken(8447));
     await dialog.getByRole('button', { name: 'Add server' }).click();
     await page.getByText('dmz-2 added').waitFor();
     await page.getByText('There is only one server').waitFor({ state: 'hidden' });
@@ -132,7 +153,7 @@ describe('the webmail page', () => {
     await leaving.getByLabel('Reason').fill('a new machine');
     await leaving.getByRole('button', { name: 'Remove' }).click();
     await page.getByText('dmz-2 removed').waitFor();
-    assert.deepEqual(lastCommand(), { name: 'remove webmail server dmz-2', reason: 'a new machine' });
+    assert.deepEqual(await web.lastChange(), { kind: 'WebmailServerRemoved', reason: 'a new machine' });
   });
 
   it("links to an external user's messages", async () => {
@@ -155,7 +176,7 @@ describe('the webmail page', () => {
     await dialog.getByLabel('Reason').fill('data protection');
     await dialog.getByRole('button', { name: 'Save' }).click();
     await page.getByText('Settings saved').waitFor();
-    assert.equal(lastCommand().name, 'set webmail policy');
+    assert.equal(web.deps.models.webmail.policy.keepDays, 30);
   });
 
   it('adds a mailbox to the contact page, and creates and revokes an upload link', async () => {
@@ -172,7 +193,10 @@ describe('the webmail page', () => {
     await page.getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'hidden' });
-    assert.equal(lastCommand().name, 'set contact settings');
+    assert.deepEqual(web.deps.models.contact.settings.mailboxes.at(-1), {
+      address: 'family@example.org',
+      label: 'Family law',
+    });
 
     await page.getByRole('tab', { name: 'Upload links' }).click();
     await page.getByRole('button', { name: 'Create upload link' }).click();
@@ -188,12 +212,13 @@ describe('the webmail page', () => {
     await stage.shot('webmail-upload-links');
   });
 
-  it('shows the state of a message in its mailbox, and recalls an unread one', async () => {
+  it('shows the state of a message in its mailbox, and recalls an unread one', async (t) => {
+    // A recall needs a webmail server, which webmail-help-desk.test.ts has.
+    const recall = t.mock.method(web.services.webmail, 'recall', async () => {});
     const [decided] = journals.protect;
     const [recipient] = decided?.recipients ?? [];
     const atMs = decided?.atMs ?? 0;
-    const tell = (journal: string, record: object): void =>
-      appendFileSync(join(web.layout.trace, `${journal}.jsonl`), `${JSON.stringify(record)}\n`);
+    const tell = (journal: string, record: object): void => append(web.layout.trace, journal, record);
     const letter = (spoolId: string): object => {
       const copies = [{ queueId: `${spoolId}.0`, deliverTo: PETRA, protection: 'webmail' }];
       return { ...decided, spoolId, recipients: [{ ...recipient, recipient: PETRA, copies }] };
@@ -240,7 +265,10 @@ describe('the webmail page', () => {
     await dialog.getByLabel('Reason').fill('wrong client');
     await dialog.getByRole('button', { name: 'Recall' }).click();
     await page.getByText('Recall requested').waitFor();
-    assert.deepEqual(lastCommand(), { name: `recall webmail ${PETRA}`, reason: 'wrong client' });
+    assert.partialDeepStrictEqual(recall.mock.calls[0]?.arguments, [
+      { spoolId: UNREAD_ID, recipient: PETRA },
+      { reason: 'wrong client' },
+    ]);
   });
 
   it('causes no browser errors', () => {

@@ -1,13 +1,17 @@
-/** The demo commands and `cloud secrets`, against the admin API with in-memory services. */
+/** The demo commands and `cloud secrets`, against a gateway in the test's process. */
+
 import assert from 'node:assert/strict';
 import { after, before, it } from 'node:test';
+import { until } from '#test/support/gateway/until.ts';
 import { type Cli, cli, good, json } from '../../../../support/node/admin/cli/cli-run.ts';
 import { type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
+
+const WAIT_MS = 60_000;
 
 let web: RunningWeb;
 let run: Cli;
 before(async () => {
-  web = await runningWeb();
+  web = await runningWeb({ settings: { tryOut: true }, withMail: true });
   run = cli('--data', web.layout.root);
 });
 after(() => web?.dispose());
@@ -15,15 +19,32 @@ after(() => web?.dispose());
 it('sends, lists, shows, replies to and clears demo messages', async () => {
   const mails = () => json<{ id: string; protection: string }[]>(run('try-out', '--json'));
   await good(run('try-out', 'send', 'openpgp'));
+  await until(
+    async () => (await mails()).length === 1,
+    WAIT_MS,
+    () => 'no message',
+  );
   const [{ id = '', protection = '' } = {}] = await mails();
   assert.equal(protection, 'openpgp-encrypted');
   assert.match(await good(run('try-out', 'show', id)), /encryption: \S+, signature: /);
   await good(run('try-out', 'answer', id));
+  await until(
+    async () => (await mails()).length === 2,
+    WAIT_MS,
+    () => 'no reply',
+  );
   await good(run('try-out', 'clear'));
   assert.deepEqual(await mails(), []);
   assert.equal((await run('try-out', 'answer', id)).code, 1);
 });
 
 it('shows the secrets of a cloud mail server', async () => {
+  const settings = {
+    kind: 'google-workspace',
+    domains: ['school.example'],
+    host: '127.0.0.1',
+    relayHost: '127.0.0.1',
+  };
+  await web.admin.change('cloud.add', { name: 'school', settings });
   assert.match(await good(run('cloud', 'words', 'school')), /outgoing +\S+/);
 });

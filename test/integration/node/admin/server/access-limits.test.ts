@@ -4,15 +4,15 @@
  *
  * @story
  */
+
 import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'node:test';
+import { after, before, describe, it, mock } from 'node:test';
 import { bind } from '#node/admin/features/access/operators/bind-operator.ts';
 import { RECENT_MS } from '#node/admin/features/access/operators/sign-in.ts';
 import { selfActor } from '#node/admin/features/access/operators/sign-in-deps.ts';
-import type { TokenRow } from '#node/admin/server/rest/tokens-service.ts';
+import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { KeysError } from '#node/pki/keys/keys-error.ts';
 import { totpCode } from '#node/platform/auth/totp.ts';
-import { demoPorts, demoState } from '../../../../support/node/admin/server/demo-ports.ts';
 import { PASSWORD, type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { type WebClient, webClient } from '../../../../support/node/admin/server/web-client.ts';
 
@@ -22,18 +22,14 @@ let web: RunningWeb;
 const recovered: string[] = [];
 
 before(async () => {
-  const state = demoState(Date.now);
-  state.signIn.outbox.stop();
-  const { tokens, cluster } = demoPorts(state);
-  const scope = ['cluster.recover', 'read'];
-  // Here a token is simply its creator's name.
-  const find = async (maker: string) =>
-    ({ id: 't-1', maker, scope, organisation: null, state: 'valid' }) as unknown as TokenRow;
-  const recover: typeof cluster.recover = async (_, { reason }) => void recovered.push(reason) as never;
-  web = await runningWeb({
-    trustedProxies: ['loopback'],
-    realPorts: { tokens: { ...tokens, find }, cluster: { ...cluster, recover } },
-  });
+  web = await runningWeb({ settings: { web: { trustedProxies: ['loopback'] } } });
+  web.stopClock();
+  await web.admin.change('signIn.setPolicy', { initialPasswordHours: 0, reason: 'the clock moves by years' });
+  mock.method(
+    web.services.cluster,
+    'recover',
+    async (_: unknown, { reason }: Actor) => void recovered.push(reason),
+  );
   for (const id of ['anna', 'otto']) await web.addOperator(id, ['administrator']);
 });
 after(() => web.dispose());
@@ -56,18 +52,21 @@ async function withApp(name: string) {
   >;
   const nextCode = (): string => {
     web.advance(STEP_MS);
-    return totpCode(secret!, Math.floor(web.state.signIn.nowMs() / STEP_MS));
+    return totpCode(secret!, Math.floor(web.deps.nowMs() / STEP_MS));
   };
   const added = await client.mutate('session.addApp', { ticket, code: nextCode() });
   return { client, nextCode, ...(added.data as { recoveryCodes: string[] }) };
 }
 
-const byToken = (maker: string, path: string, input: object) =>
-  fetch(`${web.url}/api/v1/${path}`, {
+async function byToken(maker: string, path: string, input: object): Promise<Response> {
+  const request = { name: 'test', scope: ['cluster.recover', 'read'], days: 1, organisation: null };
+  const { token } = await web.services.tokens.make(request, web.by(maker));
+  return fetch(`${web.url}/api/v1/${path}`, {
     method: 'POST',
-    headers: { authorization: `Bearer ${maker}`, 'content-type': 'application/json' },
+    headers: { authorization: `Bearer ${token}`, 'content-type': 'application/json' },
     body: JSON.stringify(input),
   });
+}
 
 describe('a password', () => {
   it('may be long and contain any character, is used as typed, never expires, and is hashed slowly', async () => {
@@ -80,7 +79,10 @@ describe('a password', () => {
     for (const guessable of ['password1234', 'sealgatewilhelmina', 'Sealgate2024!'])
       assert.equal((await change(PASSWORD, guessable)).error?.data.refusal, 'guessable', guessable);
     assert.equal((await change(PASSWORD, long)).status, 200);
-    assert.match(web.state.operators.get('wilhelmina')!.passwordHash, /^\$argon2id\$v=19\$m=65536,t=3,/);
+    assert.match(
+      web.deps.models.operators.get('wilhelmina')!.passwordHash,
+      /^\$argon2id\$v=19\$m=65536,t=3,/,
+    );
     for (const near of [long.toUpperCase(), long.slice(0, -1), `${long} `])
       assert.equal(await signIn('wilhelmina', near), 'wrong');
     web.advance(5 * 365 * 86_400_000);
@@ -93,7 +95,7 @@ describe('a lost majority', () => {
   const asked = { confirmDead: [], reason: 'fire' };
 
   it('needs two operators to recover, and a token counts as its creator', async () => {
-    web.state.approvals.demandedFor = ['recover-cluster'];
+    await web.admin.change('approvals.setPolicy', { acts: ['recover-cluster'], reason: 'test' });
     const status = async (maker: string, name: string) =>
       (await byToken(maker, 'cluster/recover', { ...asked, second: { name, password: PASSWORD } })).status;
     assert.deepEqual(
@@ -108,7 +110,7 @@ describe('a lost majority', () => {
     for (const id of ['tina', 'theo']) await web.addOperator(id, ['system-operator']);
     await (await signedIn('anna')).mutate('signIn.setPolicy', { confirmDangerous: true, reason: 'audit' });
     const [tina, theo] = [await withApp('tina'), await withApp('theo')];
-    t.mock.method(web.state.signIn.ledger, 'status', async () => ({ writable: false }));
+    t.mock.method(web.deps.ledger, 'status', async () => ({ writable: false }));
     web.advance(RECENT_MS + 1);
     const recover = async (code?: string) => {
       const second = { name: 'theo', password: PASSWORD, code };
@@ -134,9 +136,7 @@ describe('two-factor authentication', () => {
     await web.addOperator('rita', ['auditor']);
     const { nextCode, recoveryCodes } = await withApp('rita');
     assert.match(recoveryCodes[0]!, /^(\w{4}-){6}\w{4}$/);
-    t.mock.method(web.state.signIn.keys, 'openToken', () =>
-      Promise.reject(new KeysError('unavailable', 'away')),
-    );
+    t.mock.method(web.deps.keys, 'openToken', () => Promise.reject(new KeysError('unavailable', 'away')));
     assert.equal(await signIn('rita', PASSWORD, nextCode()), 'no-codes-now');
     assert.equal(await signIn('rita', PASSWORD, recoveryCodes[0]), 'signed-in');
     const reset = await (await signedIn('anna')).mutate('operators.resetPassword', {
@@ -151,7 +151,7 @@ describe('the break-glass account', () => {
   let password: string;
 
   it('inherits nothing from an operator who had its name', async () => {
-    const { signIn: parts, operators } = web.state;
+    const parts = web.deps;
     await web.addOperator('break-glass', ['auditor']);
     await withApp('break-glass');
     await bind(
@@ -160,7 +160,7 @@ describe('the break-glass account', () => {
       { issuer: 'https://id.example.org', subject: 'u' },
       selfActor('anna', 0),
     );
-    operators.set('break-glass', { ...operators.get('break-glass')!, enabled: false });
+    await web.admin.change('operators.setEnabled', { id: 'break-glass', enabled: false, reason: 'left' });
     const made = await (await signedIn('anna')).mutate('signIn.makeBreakGlass', { reason: 'safe' });
     ({ password } = made.data as { password: string });
     const { app, identity, recovery } = parts.models.signIn.credentialsOf('break-glass');
@@ -179,6 +179,7 @@ describe('the break-glass account', () => {
 
 describe('the gateway as a whole', () => {
   it("has metrics that neither an organisation's operator nor a partly signed-in operator can read", async () => {
+    await web.admin.change('organisations.add', { name: 'town' });
     await web.addOperator('town', ['administrator'], { organisation: 'town' });
     await web.addOperator('fresh', ['auditor'], { mustChange: true });
     const status = async (name: string) =>

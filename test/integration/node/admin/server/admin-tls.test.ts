@@ -9,10 +9,12 @@ import { until } from '../../../../support/gateway/until.ts';
 import { runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { tlsServerFiles } from '../../../../support/tls-server-files.ts';
 
+const WAIT_MS = 60_000;
+
 it('prefers TLS 1.3, accepts TLS 1.2 only with AEAD, and logs a failed handshake', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'sealgate-admin-tls-'));
   const files = tlsServerFiles(folder);
-  const web = await runningWeb({ tls: { tlsCertificate: files.chain, tlsKey: files.key } });
+  const web = await runningWeb({ settings: { web: { tlsCertificate: files.chain, tlsKey: files.key } } });
   t.after(async () => {
     await web.dispose();
     rmSync(folder, { recursive: true });
@@ -38,8 +40,16 @@ it('prefers TLS 1.3, accepts TLS 1.2 only with AEAD, and logs a failed handshake
     'PROTOCOL_VERSION',
   ];
   assert.deepEqual(await Promise.all(clients.map(handshake)), expected);
-  await until(() => web.lines.some(({ msg }) => msg === 'TLS handshake failed'), 'the log message');
+  await until(
+    () => web.lines.some(({ msg }) => msg === 'TLS handshake failed'),
+    WAIT_MS,
+    () => 'no log message',
+  );
   tlsServerFiles(folder);
-  await until(async () => (await handshake({})) === expected[0], 'the renewed certificate');
+  await until(
+    async () => (await handshake({})) === expected[0],
+    WAIT_MS,
+    () => 'no renewed certificate',
+  );
   assert.deepEqual(await Promise.all(clients.map(handshake)), expected);
 });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { type Alert, collectAlerts, createAlert } from '#node/admin/server/api/alert-source.ts';
+import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
 import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
 
@@ -39,7 +40,7 @@ it("names a certificate's owner only to operators who may list certificates", as
   const web = await runningWeb();
   t.after(() => web.dispose());
   const ending = { count: 1, name: 'anna@example.org', endsAtMs: Date.now() };
-  Object.assign(web.state.status, { ending, undecidedKeys: { count: 1, address: 'bob@partner.example' } });
+  overrideStatus(t, web, { ending, undecidedKeys: { count: 1, address: 'bob@partner.example' } });
   for (const role of ['ca-operator', 'network-operator'] as const) {
     await web.addOperator(role, [role]);
     const client = webClient(web.url);

@@ -2,22 +2,18 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, it, type TestContext } from 'node:test';
-import { adminClient } from '#node/admin/client/admin-client.ts';
 import { callLimits } from '#node/admin/server/api/call-limits.ts';
-import type { TokensService } from '#node/admin/server/rest/tokens-service.ts';
 import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
 
 const COSTLY_CALLS = 30; // A twentieth of the lowest limit.
 
 async function limited(t: TestContext, callsPerMinute = 600) {
-  const row = { maker: 'cli', scope: ['all'], organisation: null, state: 'valid' };
-  const tokens = { find: async (id: string) => ({ ...row, id }) } as unknown as TokensService;
-  const web = await runningWeb({ realPorts: { tokens } });
+  const web = await runningWeb();
   t.after(() => web.dispose());
-  const local = adminClient(web.layout);
-  await local.change('signIn.setPolicy', { callsPerMinute, reason: 'a test' });
-  return { web, local };
+  web.stopClock();
+  await web.admin.change('signIn.setPolicy', { callsPerMinute, reason: 'a test' });
+  return { web, local: web.admin };
 }
 
 async function statuses(count: number, call: () => Promise<{ status: number }>): Promise<number[]> {
@@ -46,16 +42,19 @@ describe('the rate limit', () => {
 
   it('counts each token separately, and never the local command line', async (t) => {
     const { web, local } = await limited(t);
+    const newToken = async (name: string) =>
+      (await local.change<{ token: string }>('tokens.make', { name, scope: ['mails.list'] })).token;
+    const one = await newToken('one');
     const search = (token: string) =>
       fetch(`${web.url}/api/v1/mails/list`, {
         method: 'POST',
         headers: { authorization: `Bearer ${token}`, 'idempotency-key': randomUUID() },
       });
-    assert.deepEqual(await statuses(COSTLY_CALLS, () => search('one')), [200]);
-    const refused = await search('one');
+    assert.deepEqual(await statuses(COSTLY_CALLS, () => search(one)), [200]);
+    const refused = await search(one);
     const { code } = (await refused.json()) as { code: string };
     assert.deepEqual([refused.status, refused.headers.get('retry-after'), code], [429, '2', 'rate-limited']);
-    assert.equal((await search('two')).status, 200);
+    assert.equal((await search(await newToken('two'))).status, 200);
     for (let n = 0; n <= COSTLY_CALLS; n++) await local.query('mails.list', {});
   });
 

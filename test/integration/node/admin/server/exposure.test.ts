@@ -1,32 +1,40 @@
 /** The middleware for procedures that declare `exposes`, with a guard that approves everything. */
+
 import assert from 'node:assert/strict';
-import { it } from 'node:test';
+import { it, type TestContext } from 'node:test';
 import type { GuardedAction } from '#node/admin/features/access/approvals/require-approval.ts';
-import { demoApprovals, demoGuardPort } from '../../../../support/node/admin/server/demo-approvals.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
+import { addPetrasCertificate } from '#test/support/node/admin/server/seed.ts';
 import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
 
+function approveEverything(
+  t: TestContext,
+  web: RunningWeb,
+  onRequest: (action: GuardedAction) => void,
+): void {
+  t.mock.method(web.services.guard, 'covers', () => true);
+  t.mock.method(
+    web.services.guard,
+    'withApproval',
+    (action: GuardedAction, _by: unknown, run: () => unknown) => {
+      onRequest(action);
+      return run();
+    },
+  );
+}
+
 it('asks for recent authentication before an exposing call, but not before a harmless or invalid one', async (t) => {
   const asked: string[] = [];
-  const guard = demoGuardPort({ ...demoApprovals(0), protectsContent: true });
-  const web = await runningWeb({
-    realPorts: {
-      guard: {
-        ...guard,
-        covers: () => true,
-        withApproval({ act }, _, run) {
-          asked.push(act);
-          return run();
-        },
-      },
-    },
-  });
+  const web = await runningWeb();
   t.after(() => web.dispose());
+  const id = await addPetrasCertificate(web);
+  approveEverything(t, web, ({ act }) => asked.push(act));
+  t.mock.method(web.services.guard, 'protectsContent', () => true);
   await web.addOperator('anna', ['administrator']);
   const anna = webClient(web.url);
   await anna.signIn('anna', PASSWORD);
-  const setTrust = (trust: string) =>
-    anna.mutate('certificates.setTrust', { id: `smime/${'3c'.repeat(32)}`, trust, reason: 'compared' });
+  const setTrust = (trust: string) => anna.mutate('certificates.setTrust', { id, trust, reason: 'compared' });
   assert.equal((await setTrust('trusted')).status, 200);
   web.advance(14 * 60_000);
   assert.equal((await setTrust('trusted')).error?.data.refusal, 'needs-confirmation');
@@ -37,19 +45,9 @@ it('asks for recent authentication before an exposing call, but not before a har
 
 it('shows, binds and stores the version that an upgrade would install', async (t) => {
   const asked: GuardedAction[] = [];
-  const guard = { ...demoGuardPort(demoApprovals(0)), covers: () => true };
-  const web = await runningWeb({
-    realPorts: {
-      guard: {
-        ...guard,
-        withApproval(action, _, run) {
-          asked.push(action);
-          return run();
-        },
-      },
-    },
-  });
+  const web = await runningWeb();
   t.after(() => web.dispose());
+  approveEverything(t, web, (action) => asked.push(action));
   await web.addOperator('anna', ['administrator']);
   const anna = webClient(web.url);
   await anna.signIn('anna', PASSWORD);

@@ -79,7 +79,7 @@ describe('a request', () => {
     const prototype = JSON.parse('{"__proto__":{"isPolluted":true}}');
     for (const more of [{ roles: ['administrator'] }, { name: ['x'] }, { name: 1 }])
       assert.equal((await anna.mutate('people.enroll', { ...eve, ...more })).status, 400);
-    assert.ok(!web.state.people.has(eve.address));
+    assert.ok(!web.deps.models.people.person(eve.address));
     await anna.mutate('people.enroll', { ...eve, ...prototype });
     assert.ok(!('isPolluted' in {}));
   });
@@ -91,8 +91,8 @@ describe('a request', () => {
       headers: { cookie: anna.cookie, 'x-sealgate-request': 'test', 'content-type': 'application/json' },
       body: input('body@example.org'),
     });
-    assert.equal(web.state.people.get('body@example.org')?.name, '%41&amp;\\u0041');
-    assert.ok(!web.state.people.has('url@example.org'));
+    assert.equal(web.deps.models.people.person('body@example.org')?.name, '%41&amp;\\u0041');
+    assert.ok(!web.deps.models.people.person('url@example.org'));
   });
 
   it('can be a query by POST, which needs the same header as a change', async () => {
@@ -103,6 +103,7 @@ describe('a request', () => {
   it('is logged if it is invalid or from another site, but only 30 times a minute', async (t) => {
     const own = await runningWeb();
     t.after(() => own.dispose());
+    own.stopClock();
     await webClient(own.url).mutate('session.signIn', { password: ['a secret'] });
     assert.equal(lastLine(own, 'invalid input').procedure, 'session.signIn');
     assert.doesNotMatch(JSON.stringify(own.lines), /a secret/);
@@ -141,7 +142,7 @@ describe('a proxy', () => {
   });
 
   it('that terminates TLS gets a cookie that is never sent unencrypted', async (t) => {
-    const behind = await runningWeb({ trustedProxies: ['loopback'] });
+    const behind = await runningWeb({ settings: { web: { trustedProxies: ['loopback'] } } });
     t.after(() => behind.dispose());
     await behind.addOperator('anna', ['auditor']);
     const { cookie, address } = await signIn(behind);

@@ -2,14 +2,18 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import type { Role } from '#domain/admin/operators/role.ts';
 import type { MenuCounters } from '#node/admin/features/monitoring/status/menu-counters.ts';
-import type { AdminServices } from '#node/admin/server/api/context.ts';
+import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
 import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
 
 async function countersFor(t: TestContext, role: Role, queue: object): Promise<MenuCounters> {
-  const web = await runningWeb({ realPorts: { queue } as Partial<AdminServices> });
+  const web = await runningWeb();
   t.after(() => web.dispose());
-  Object.assign(web.state.status, { ending: { count: 4, name: 'anna@example.org', endsAtMs: Date.now() } });
+  Object.assign(web.services.queue, queue);
+  overrideStatus(t, web, { ending: { count: 4, name: 'anna@example.org', endsAtMs: Date.now() } });
+  await web.addOperator('carl', ['administrator']);
+  await web.admin.change('approvals.setPolicy', { acts: ['take-root-key'], reason: 'test' });
+  await assert.rejects(web.services.authorities.saveKey({ password: PASSWORD }, web.by('operator/carl')));
   await web.addOperator(role, [role]);
   const client = webClient(web.url);
   await client.signIn(role, PASSWORD);
@@ -28,7 +32,7 @@ it('counts what needs attention, and says if a gateway is missing from a count',
     approvals: { count: 1, isPartial: false },
     approved: { count: 0, isPartial: false },
     expiring: { count: 4, isPartial: false },
-    alerts: { count: 1, isPartial: false },
+    alerts: { count: 2, isPartial: false },
   });
 });
 

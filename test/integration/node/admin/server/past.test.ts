@@ -1,24 +1,16 @@
 /** Viewing past state, without a gateway: which procedures support it, its clock and scope, its isolation, and caching. */
+
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
-import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
-import { scopedServices } from '#node/admin/features/access/organisations/scoped-services.ts';
 import { FoldCache, type FoldTask } from '#node/admin/features/audit/log/fold-cache.ts';
-import { pastDeps } from '#node/admin/features/audit/log/past-deps.ts';
-import type { PastView } from '#node/admin/features/audit/log/past-service.ts';
-import { pastService } from '#node/admin/features/audit/log/past-service.ts';
-import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { usersService } from '#node/admin/features/users/users/users-service.ts';
+import type { PastService } from '#node/admin/features/audit/log/past-service.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
-import type { AdminServices } from '#node/admin/server/api/context.ts';
-import { certificateValidator } from '#node/pki/validation/certificate-validator.ts';
+import type { RunningWeb } from '#test/support/node/admin/server/running-web.ts';
+import { addSmimeKeys } from '#test/support/node/admin/server/seed.ts';
 import { procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
-import { demoPorts, demoState } from '../../../../support/node/admin/server/demo-ports.ts';
-import { type RealParts, realParts } from '../../../../support/node/admin/server/real-parts.ts';
 import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
-import { validationHere } from '../../../../support/node/pki/revocation/validation-here.ts';
 
 const YEAR_MS = 365 * 86_400_000;
 const ALL = { search: '', page: 0, pageRows: 50 };
@@ -60,44 +52,24 @@ describe('procedures at a past time', () => {
 });
 
 describe('the services for a past time', () => {
-  let real: RealParts;
-  let past: ReturnType<typeof pastService>;
+  let web: RunningWeb;
+  let past: PastService;
   let position: string;
   before(async () => {
-    real = await realParts();
-    const { parts, by } = real;
-    const present = { ...parts, validate: validationHere(parts.nowMs) };
-    past = pastService(parts, (models, atMs) => {
-      const then = pastDeps(present, models, atMs);
-      const validator = certificateValidator(models, then.validate, then.nowMs);
-      const ports: AdminServices = {
-        ...demoPorts(demoState()),
-        people: usersService(then),
-        certificates: certificatesService({ ...then, validator }),
-      };
-      return {
-        services: ports,
-        trace: {} as PastView['trace'],
-        within: scopedServices(ports, then, async () => []),
-        stop: async () => {},
-      };
-    });
-    for (const name of ['town', 'county']) await organisationsService(parts).add({ name }, by('cli'));
-    await organisationsService(parts).giveDomain({ domain: 'example.org', organisation: 'town' }, by('cli'));
-    await usersService(parts).enroll({ address: 'dora@example.org', name: 'Dora' }, by('cli'));
-    await certificatesService(parts).createKeys(
-      { address: 'dora@example.org', technology: 'smime' },
-      by('cli'),
-    );
-    position = String(parts.models.position);
+    web = await runningWeb();
+    ({ past } = web.services);
+    for (const name of ['town', 'county']) await web.admin.change('organisations.add', { name });
+    await giveDomainTo('town');
+    await web.admin.change('people.enroll', { address: 'dora@example.org', name: 'Dora' });
+    await addSmimeKeys(web, 'dora@example.org');
+    position = String(web.deps.models.position);
   });
-  after(async () => {
-    await past.stop();
-    await real.stop();
-  });
+  after(() => web.dispose());
+  const giveDomainTo = (organisation: string) =>
+    web.admin.change('organisations.giveDomain', { domain: 'example.org', organisation, reason: 'test' });
 
   it('validate certificates as of that time', async () => {
-    real.advance(40 * YEAR_MS);
+    web.advance(40 * YEAR_MS);
     const usable = (at: string) =>
       past.visit(at, null, async ({ services: ports }) => {
         const { rows } = await ports.certificates.list({ ...ALL, kind: 'own', technology: 'smime' });
@@ -105,31 +77,28 @@ describe('the services for a past time', () => {
       });
     assert.deepEqual(await usable(`${position}@${new Date().toISOString()}`), [true]);
     assert.deepEqual(await usable(new Date(Date.now() + 39 * YEAR_MS).toISOString()), [false]);
-    real.advance(-40 * YEAR_MS);
+    web.advance(-40 * YEAR_MS);
   });
 
   it('can never write or use a key', async () => {
-    const head = (await real.parts.ledger.head()).position;
+    const changes = await web.changes('cli');
     await past.visit(position, null, async ({ services: ports }) => {
-      await assert.rejects(ports.people.addDomain({ domain: 'late.example' }, real.by('cli')), {
+      await assert.rejects(ports.people.addDomain({ domain: 'late.example' }, web.by()), {
         code: 'only-now',
       });
       await assert.rejects(
-        ports.certificates.createKeys({ address: 'dora@example.org', technology: 'openpgp' }, real.by('cli')),
+        ports.certificates.createKeys({ address: 'dora@example.org', technology: 'openpgp' }, web.by()),
         { code: 'only-now' },
       );
     });
-    assert.equal((await real.parts.ledger.head()).position, head);
+    assert.deepEqual(await web.changes('cli'), changes);
   });
 
   it('show an organisation only what it owned then and still owns', async () => {
     const seenBy = (name: string) =>
       past.visit(position, name, async ({ services: ports }) => (await ports.people.list(ALL)).total);
     assert.deepEqual([await seenBy('town'), await seenBy('county')], [1, 0]);
-    await organisationsService(real.parts).giveDomain(
-      { domain: 'example.org', organisation: 'county' },
-      real.by('cli'),
-    );
+    await giveDomainTo('county');
     assert.deepEqual([await seenBy('town'), await seenBy('county')], [0, 0]);
   });
 });

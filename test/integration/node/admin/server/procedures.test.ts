@@ -1,9 +1,13 @@
 /** The procedures of the admin API: who may call them, what they reject, and what they record. */
+
 import assert from 'node:assert/strict';
 import { request as httpRequest } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { ROLES } from '#domain/admin/operators/role.ts';
+import { certificateStream } from '#domain/pki/certificates/certificate.ts';
 import { adminRouter } from '#node/admin/server/admin-router.ts';
+import { addPetrasCertificate, policyState } from '#test/support/node/admin/server/seed.ts';
+import { serverFiles } from '#test/support/node/admin/server/server-files.ts';
 import { mayCall, procedureNames } from '../../../../support/node/admin/server/declared-procedures.ts';
 import { PASSWORD, type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 import { type WebClient, webClient } from '../../../../support/node/admin/server/web-client.ts';
@@ -80,21 +84,26 @@ describe('the running admin API', () => {
       await client.signIn(role, PASSWORD);
       for (const name of names.filter((n) => !n.startsWith('session.'))) {
         const isMutation = procedureOf(name)._def.type === 'mutation';
-        // An empty input fails validation, which runs after the role check.
-        const answer = isMutation ? await client.mutate(name, {}) : await client.query(name, { none: 1 });
+        // An unknown field fails validation, which runs after the role check.
+        const answer = isMutation
+          ? await client.mutate(name, { none: 1 })
+          : await client.query(name, { none: 1 });
         assert.equal(answer.status === 403, !mayCall(name, [role]), `${role} ${name}: ${answer.status}`);
       }
     }
   });
 
   it("denies an organisation's operators every procedure that is not scoped by organisation", async () => {
+    await web.admin.change('organisations.add', { name: 'town' });
     await web.addOperator('town', ['administrator'], { organisation: 'town' });
     const client = webClient(web.url);
     await client.signIn('town', PASSWORD);
     const open: string[] = [];
     for (const name of names.filter((n) => !n.startsWith('session.'))) {
       const isMutation = procedureOf(name)._def.type === 'mutation';
-      const answer = isMutation ? await client.mutate(name, {}) : await client.query(name, { none: 1 });
+      const answer = isMutation
+        ? await client.mutate(name, { none: 1 })
+        : await client.query(name, { none: 1 });
       assert.equal(
         answer.status === 403,
         !mayCall(name, ['administrator'], 'town'),
@@ -132,20 +141,25 @@ describe('the running admin API', () => {
   it('adds the operator and the reason to a command', async () => {
     const carl = webClient(web.url);
     await carl.signIn('carl', PASSWORD);
-    const id = `smime/${'3c'.repeat(32)}`;
-    const refused = await carl.mutate('certificates.setTrust', { id, trust: 'trusted', reason: '' });
+    const id = await addPetrasCertificate(web);
+    const refused = await carl.mutate('certificates.setTrust', { id, trust: 'distrusted', reason: '' });
     assert.equal(refused.status, 400, 'a reason is needed');
-    const answer = await carl.mutate('certificates.setTrust', { id, trust: 'trusted', reason: 'compared' });
+    const answer = await carl.mutate('certificates.setTrust', {
+      id,
+      trust: 'distrusted',
+      reason: 'compared',
+    });
     assert.equal(answer.status, 200);
-    const { name, by } = web.state.commands.at(-1)!;
-    assert.equal(name, 'trust trusted');
-    assert.equal(by.actor, 'operator/carl');
-    assert.equal(by.reason, 'compared');
-    assert.match(by.requestId, /^[0-9a-f-]{36}$/);
+    const event = (await web.deps.ledger.readStream(certificateStream(id.replace('smime/', '')))).at(-1)!;
+    assert.partialDeepStrictEqual(event, {
+      kind: 'CertificateDistrusted',
+      actor: 'operator/carl',
+      reason: 'compared',
+    });
   });
 
   it('rejects line breaks in values that end up in events and headers', async () => {
-    const before = web.state.commands.length;
+    const before = (await web.changes('operator/anna')).length;
     for (const reason of ['one\r\ntwo', 'one\ntwo', 'nul\0', 'line\u2028separator']) {
       assert.equal(
         (await admin.mutate('people.withdraw', { address: 'anna@example.org', reason })).status,
@@ -154,21 +168,20 @@ describe('the running admin API', () => {
     }
     const address = 'a@example.org\r\nBcc: all@example.org';
     assert.equal((await admin.mutate('people.enroll', { address, name: 'x' })).status, 400);
-    assert.equal(web.state.commands.length, before);
+    assert.equal((await web.changes('operator/anna')).length, before);
   });
 
-  it('reports a refusal by its code, and hides internal errors', async () => {
+  it('reports a refusal by its code, and hides internal errors', async (t) => {
     const twice = await admin.mutate('people.addDomain', { domain: 'example.org' });
     assert.equal(twice.status, 409);
     assert.equal(twice.error?.data.refusal, 'already-known');
     const unknown = await admin.query('certificates.get', { id: `smime/${'00'.repeat(32)}` });
     assert.equal(unknown.status, 404);
-    Object.defineProperty(web.state, 'domains', { value: null, configurable: true, writable: true });
+    t.mock.method(web.services.people, 'domains', () => Promise.reject(new TypeError('a bug')));
     const fault = await admin.query('people.domains');
     assert.equal(fault.status, 500);
     assert.equal(fault.error?.message, 'internal error');
-    assert.ok(!JSON.stringify(fault.error).includes('demo-ports'), 'no stack');
-    Object.defineProperty(web.state, 'domains', { value: new Set(['example.org']), configurable: true });
+    assert.ok(!JSON.stringify(fault.error).includes('procedures.test'), 'no stack');
   });
 
   it('rejects cross-site requests', async () => {
@@ -181,7 +194,7 @@ describe('the running admin API', () => {
       headers: { origin: 'https://evil.example', 'access-control-request-headers': 'x-sealgate-request' },
     });
     assert.equal(preflight.headers.get('access-control-allow-origin'), null);
-    assert.ok(!web.state.people.has('eve@example.org'));
+    assert.ok(!web.deps.models.people.person('eve@example.org'));
   });
 
   it('reads no large body before a sign-in', async () => {
@@ -189,15 +202,17 @@ describe('the running admin API', () => {
     const base64 = 'A'.repeat(100_000);
     assert.equal((await stranger.mutate('certificates.import', { fileName: 'x', base64 })).status, 413);
     const imported = await admin.mutate('certificates.import', { fileName: 'x.pem', base64 });
-    assert.equal(imported.status, 200);
+    assert.equal(imported.error?.data.refusal, 'malformed');
   });
 
-  it("asks for a file's password and reports each entry", async () => {
-    const file = { fileName: 'keys.p12', base64: 'AAAA' };
+  it("asks for a file's password and reports each entry", async (t) => {
+    const files = serverFiles();
+    t.after(files.remove);
+    const file = { fileName: 'keys.p12', base64: files.read('server.p12').toString('base64') };
     const asked = await admin.mutate('certificates.import', file);
     assert.equal(asked.error?.data.refusal, 'wrong-password');
     const { data } = await admin.mutate('certificates.import', { ...file, password: 'geheim' });
-    assert.equal((data as { entries: unknown[] }).entries.length, 2);
+    assert.equal((data as { entries: unknown[] }).entries.length, 3);
   });
 
   it('gives the line of an error in the rules', async () => {
@@ -226,7 +241,7 @@ describe('the running admin API', () => {
     assert.equal(late.error?.data.refusal, 'conflict');
     const now = await admin.mutate('policy.publish', { version: version + 1, reason: 'simpler' });
     assert.equal(now.status, 200);
-    assert.equal(web.state.published.rules.length, book.rules.length);
+    assert.equal((await policyState(web)).published?.book.rules.length, book.rules.length);
   });
 
   it('shows a new operator’s password once, and requires it to be changed', async () => {

@@ -20,8 +20,14 @@ import { quarantineClient } from '#node/mail/protect/quarantine/quarantine-clien
 import { serveQuarantine } from '#node/mail/protect/quarantine/quarantine-server.ts';
 import { damagedHoldId, heldFileOf, holdIdOf, writeSidecar } from '#node/storage/spool/hold-folder.ts';
 import { newSpoolId } from '#node/storage/spool/spool-id.ts';
-import { demoPreview } from '../../../../support/node/admin/server/demo-preview.ts';
 import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
+
+const PREVIEW = {
+  fields: [{ name: 'Subject', value: 'Discharge letter' }],
+  parts: [],
+  isDecrypted: false,
+  isCut: false,
+};
 
 const REFUSED = { code: 'not-allowed' };
 
@@ -36,7 +42,7 @@ async function twoGateways(t: TestContext) {
     writeSidecar(layout, { v: 1, holdId, spoolId, ...envelope, sizeBytes: 0, reason: 'test', heldAtMs: 1 });
     return holdId;
   }
-  const read = async () => ({ kind: 'done', report: demoPreview }) as const;
+  const read = async () => ({ kind: 'done', report: PREVIEW }) as const;
   const server = await serveQuarantine(
     layout,
     { run: read } as never,
@@ -110,7 +116,7 @@ describe('the preview of a quarantined message', () => {
     await assert.rejects(service.show({ holdId: holdId.slice(0, -1) }, by('anna')), { code: 'unknown' });
     await assert.rejects(service.show({ holdId, organisation: 'first' }, by('anna')), { code: 'unknown' });
     assert.deepEqual(await recorded(), []);
-    assert.deepEqual(await service.show({ holdId, organisation: 'town' }, by('anna', 'case 7')), demoPreview);
+    assert.deepEqual(await service.show({ holdId, organisation: 'town' }, by('anna', 'case 7')), PREVIEW);
     assert.deepEqual(await recorded(), [['HeldMailPreviewed', 'operator/anna', 'case 7']]);
   });
 

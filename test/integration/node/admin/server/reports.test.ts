@@ -37,7 +37,7 @@ import {
   rawPublicKey,
 } from '#node/storage/spool/sealed-box.ts';
 import { openSealedFile } from '#node/storage/spool/sealed-file.ts';
-import { demoPorts, demoState } from '../../../../support/node/admin/server/demo-ports.ts';
+import { runningWeb } from '#test/support/node/admin/server/running-web.ts';
 import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
 
 const ZONE = 'Europe/Berlin';
@@ -375,7 +375,9 @@ it('shows and sends each organisation only its own mail', async (t) => {
     decided('m1', [to('x@secret.example', 'pdf')]),
     decided('m2', [to('x@=lab.example', 'pdf')], { sender: 'cleo@clinic.example' }),
   );
-  const all = { ...demoPorts(demoState()), reports: service };
+  const web = await runningWeb();
+  await web.dispose(); // Only the reports are called.
+  const all = { ...web.services, reports: service };
   const { reports } = scopedServices(all, real.parts, async () => [])('clinic').services;
   assert.deepEqual(brief(await reports.monthly({ month: MONTH, by: 'internal' })), [
     'outgoing clinic.example pdf 1',

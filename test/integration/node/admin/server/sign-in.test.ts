@@ -9,6 +9,7 @@ describe('signing in', () => {
   let web: RunningWeb;
   before(async () => {
     web = await runningWeb();
+    web.stopClock();
     await web.addOperator('anna', ['administrator']);
     await web.addOperator('fresh', ['auditor'], { mustChange: true });
   });
@@ -28,7 +29,7 @@ describe('signing in', () => {
 
   it('responds identically to an unknown name, a wrong password and a disabled account', async () => {
     await web.addOperator('gone', ['auditor']);
-    web.state.operators.set('gone', { ...web.state.operators.get('gone')!, enabled: false });
+    await web.admin.change('operators.setEnabled', { id: 'gone', enabled: false, reason: 'left' });
     const answers: string[] = [];
     for (const [name, password] of [
       ['nobody', PASSWORD],
@@ -103,6 +104,7 @@ describe('signing in', () => {
 describe('lock-out', () => {
   it('slows down guessing per account and per address, and resets after a success', async () => {
     const web = await runningWeb();
+    web.stopClock();
     try {
       await web.addOperator('anna', ['administrator']);
       const client = webClient(web.url);
@@ -127,6 +129,7 @@ describe('lock-out', () => {
 
   it('counts concurrent attempts individually', async () => {
     const web = await runningWeb();
+    web.stopClock();
     try {
       const answers = await Promise.all(
         Array.from({ length: 12 }, () => webClient(web.url).signIn('anna', 'wrong')),

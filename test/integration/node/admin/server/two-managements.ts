@@ -15,8 +15,9 @@ import { layoutOf } from '#node/platform/config/layout.ts';
 import type { ClusterView } from '#node/storage/ledger/cluster-port.ts';
 import { feedModels } from '#node/storage/ledger/models-feed.ts';
 import { ReadModels } from '#projections/read-models.ts';
+import { serveServices } from '#test/support/node/admin/server/serve-services.ts';
 import { realParts } from '../../../../support/node/admin/server/real-parts.ts';
-import { PASSWORD, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
+import { PASSWORD } from '../../../../support/node/admin/server/running-web.ts';
 import { webClient } from '../../../../support/node/admin/server/web-client.ts';
 
 export async function twoManagements(
@@ -93,9 +94,9 @@ export async function twoManagements(
     const operators = operatorsService({ ...real.parts, models, feed });
     const port = signInService(parts, operators);
     const tokens = tokensService({ ...real.parts, models, feed, nowMs: own.nowMs });
-    const web = await runningWeb({ signIn: parts, realPorts: { operators, signIn: port, tokens } });
+    const web = await serveServices(real.parts, { operators, signIn: port, tokens }, parts);
     async function stop(): Promise<void> {
-      await web.dispose();
+      await web.stop();
       parts.outbox.stop();
       stopped.resolve();
       await feed.stop();

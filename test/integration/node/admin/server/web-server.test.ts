@@ -1,4 +1,5 @@
 /** What the web process serves without a sign-in: the admin UI, its headers, health checks, metrics and the local socket. */
+
 import assert from 'node:assert/strict';
 import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -6,8 +7,8 @@ import { get, request as httpRequest } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { degraded, glanceOf } from '../../../../support/node/admin/server/demo-cluster.ts';
-import { healthy } from '../../../../support/node/admin/server/demo-ports.ts';
+import { overrideStatus } from '#test/support/node/admin/server/sample-status.ts';
+import { degraded, glanceOf } from '../../../../support/node/admin/server/fake-cluster/cluster-states.ts';
 import { type RunningWeb, runningWeb } from '../../../../support/node/admin/server/running-web.ts';
 
 describe('the web process', () => {
@@ -70,17 +71,18 @@ describe('the web process', () => {
     }
   });
 
-  it('is healthy while it runs, and ready while mail is accepted and processed', async () => {
+  it('is healthy while it runs, and ready while mail is accepted and processed', async (t) => {
     assert.equal((await fetch(`${web.url}/healthz`)).status, 200);
     assert.equal((await fetch(`${web.url}/readyz`)).status, 200);
+    const healthy = await web.services.status.status();
     const down = healthy.processes.map((p) => (p.name === 'keys' ? { ...p, state: 'down' as const } : p));
-    Object.assign(web.state, { status: { ...healthy, processes: down } });
+    const restore = overrideStatus(t, web, { processes: down });
     const not = await fetch(`${web.url}/readyz`);
     assert.equal(not.status, 503);
     assert.deepEqual(await not.json(), { ready: false, mode: 'single', alarms: ['process-down'] });
-    Object.assign(web.state, { status: { ...healthy, log: { ...healthy.log!, damagedAt: '17' } } });
+    restore();
+    overrideStatus(t, web, { log: { ...healthy.log!, damagedAt: '17' } });
     assert.equal((await fetch(`${web.url}/readyz`)).status, 503);
-    Object.assign(web.state, { status: healthy });
   });
 
   it('serves metrics only to this machine, and they contain no addresses', async () => {
@@ -92,8 +94,8 @@ describe('the web process', () => {
     assert.equal(proxied.status, 403);
   });
 
-  it('reports the cluster state to monitoring', async () => {
-    Object.assign(web.state, { status: { ...healthy, cluster: glanceOf(degraded['one-copy']) } });
+  it('reports the cluster state to monitoring', async (t) => {
+    const restore = overrideStatus(t, web, { cluster: glanceOf(degraded['one-copy']) });
     const ready = await fetch(`${web.url}/readyz`);
     assert.equal(ready.status, 200);
     assert.deepEqual(await ready.json(), { ready: true, mode: 'one-copy', alarms: ['one-copy'] });
@@ -102,7 +104,7 @@ describe('the web process', () => {
     assert.match(metrics, /sealgate_cluster_condition\{condition="well"\} 0/);
     assert.match(metrics, /sealgate_cluster_member_up\{member="gw-2",role="voter"\} 0/);
     assert.match(metrics, /sealgate_cluster_member_behind_events\{member="gw-2"\} 3/);
-    Object.assign(web.state, { status: healthy });
+    restore();
     const alone = await (await fetch(`${web.url}/metrics`)).text();
     assert.doesNotMatch(alone, /sealgate_cluster_member_up\{/);
   });
@@ -132,7 +134,7 @@ describe('the web process', () => {
     assert.equal(statSync(web.layout.webSocket).mode & 0o777, 0o600);
     const answer = await local(web.layout.webSocket, 'people.addDomain', { domain: 'socket.example' });
     assert.equal(answer.status, 200, answer.body);
-    assert.equal(web.state.commands.at(-1)?.by.actor, 'cli');
+    assert.equal((await web.changes('cli')).filter(({ kind }) => kind === 'MailDomainAdded').length, 2);
   });
 });
 

@@ -1,6 +1,6 @@
 /** Journals of a few messages, as the processes write them, for the trace index and the admin UI. */
 
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { describeReasons, methodName, reason } from '#domain/policy/reasons.ts';
@@ -182,6 +182,6 @@ export function writeJournals(layout: Layout): void {
   mkdirSync(layout.trace, { recursive: true });
   for (const [name, records] of Object.entries(journals)) {
     const lines = records.map((record) => `${JSON.stringify(record)}\n`).join('');
-    writeFileSync(join(layout.trace, `${name}.jsonl`), lines);
+    appendFileSync(join(layout.trace, `${name}.jsonl`), lines);
   }
 }

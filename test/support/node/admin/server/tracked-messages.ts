@@ -6,8 +6,9 @@ import { NO_PROTECTION } from '#domain/mail/verdict.ts';
 import { describeReasons, reason } from '#domain/policy/reasons.ts';
 import { journals } from './trace-fixture.ts';
 
-export const append = (folder: string, journal: string, record: object): void =>
+export function append(folder: string, journal: string, record: object): void {
   appendFileSync(join(folder, `${journal}.jsonl`), `${JSON.stringify(record)}\n`);
+}
 
 export const isOurs = (address: string): boolean => address.endsWith('@example.org');
 
@@ -23,6 +24,9 @@ interface TracedMessage {
   readonly isOneCopy?: boolean;
   readonly rule?: string;
   readonly verdict?: object;
+  readonly hasTls?: boolean;
+  /** The cloud mail server that sent it. */
+  readonly cloud?: string;
   /** The last event of each copy. */
   readonly event?: 'delivered' | 'deferred';
 }
@@ -38,6 +42,7 @@ export function traceMessage(folder: string, message: TracedMessage): void {
     sender,
     recipients: Object.keys(to),
     zone,
+    cloud: message.cloud,
   });
   const recipients = Object.entries(to).map(([recipient, protection], n) => {
     const direction = zone === 'outside' ? 'incoming' : isOurs(recipient) ? 'internal' : 'outgoing';
@@ -70,6 +75,7 @@ export function traceMessage(folder: string, message: TracedMessage): void {
       ...journals.send[0],
       atMs,
       event,
+      ...(message.hasTls === false && { tls: null }),
       traceId: spoolId,
       queueId,
       recipients: same.map(({ deliverTo }) => deliverTo),

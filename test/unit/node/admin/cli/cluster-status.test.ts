@@ -8,8 +8,12 @@ import type { GatewayStatus } from '#node/admin/features/monitoring/status/statu
 import type { ClusterMemberRow, ClusterStatus } from '#node/admin/features/system/cluster/cluster-types.ts';
 import type { ShadowCounts } from '#node/cluster/shadow/counts-file.ts';
 import { runWith } from '../../../../support/node/admin/cli/run-with.ts';
-import { degraded, glanceOf, pairWithWitness } from '../../../../support/node/admin/server/demo-cluster.ts';
-import { healthy } from '../../../../support/node/admin/server/demo-ports.ts';
+import {
+  degraded,
+  glanceOf,
+  pairWithWitness,
+} from '../../../../support/node/admin/server/fake-cluster/cluster-states.ts';
+import { healthy } from '../../../../support/node/admin/server/sample-status.ts';
 
 const MINUTE_MS = 60_000;
 

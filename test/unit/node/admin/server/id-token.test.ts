@@ -1,17 +1,25 @@
 /** Invalid ID tokens (OpenID Connect Core 1.0, section 3.1.3.7). No real provider would issue them, so this one is hand-made. */
+
 import assert from 'node:assert/strict';
 import { createHmac, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 import { describe, it } from 'node:test';
 import type { Provider } from '#domain/admin/operators/sign-in-settings.ts';
 import { completeAuthorization, discover } from '#node/admin/features/access/operators/oidc-client.ts';
 import { openTicket, sealSecret, sealTicket } from '#node/admin/features/access/operators/sealed-values.ts';
-import { demoSignIn } from '../../../../support/node/admin/server/demo-sign-in.ts';
+import type { SignInDeps } from '#node/admin/features/access/operators/sign-in-deps.ts';
 
 const ISSUER = 'https://id.example.org';
 const CHECKS = { page: 'https://gateway.example.org', state: 's', nonce: 'n', verifier: 'v'.repeat(43) };
 const newKeys = () => generateKeyPairSync('ec', { namedCurve: 'P-256' });
 const own = newKeys();
-const demo = demoSignIn(Date.now);
+/** Its keys seal nothing. */
+const deps = {
+  nowMs: Date.now,
+  keys: {
+    sealToken: async ({ data }: { data: Uint8Array }) => Buffer.from(data).toString('base64url'),
+    openToken: async ({ token }: { token: string }) => Buffer.from(token, 'base64url'),
+  },
+} as unknown as SignInDeps;
 const by = (key: KeyObject) => (signed: Buffer) => sign('sha256', signed, { key, dsaEncoding: 'ieee-p1363' });
 
 async function subjectOf({ claims = {}, header = {}, signer = by(own.privateKey), issuer = ISSUER }) {
@@ -38,9 +46,9 @@ async function subjectOf({ claims = {}, header = {}, signer = by(own.privateKey)
     const bytes = Buffer.from(JSON.stringify(answers[new URL(url).pathname]));
     return { kind: 'ok', status: 200, headers: { 'content-type': ['application/json'] }, bytes } as never;
   };
-  const secret = await sealSecret(demo, 'secret');
+  const secret = await sealSecret(deps, 'secret');
   const provider = { issuer: ISSUER, clientId: 'sealgate', secret, rolesClaim: '', trust: '' } as Provider;
-  const configuration = await discover({ ...demo, fetch: { exchange } }, provider);
+  const configuration = await discover({ ...deps, fetch: { exchange } }, provider);
   return (await completeAuthorization(configuration, provider, '?code=c&state=s', CHECKS)).subject;
 }
 
@@ -72,11 +80,11 @@ describe('an ID token', () => {
 
 describe('a sign-in ticket', () => {
   it('is valid only for its own step, and only briefly', async () => {
-    const ticket = await sealTicket(demo, 'challenge', {});
-    assert.deepEqual(await openTicket(demo, 'challenge', ticket), {});
-    assert.equal(await openTicket(demo, 'provider', ticket), null);
+    const ticket = await sealTicket(deps, 'challenge', {});
+    assert.deepEqual(await openTicket(deps, 'challenge', ticket), {});
+    assert.equal(await openTicket(deps, 'provider', ticket), null);
     assert.equal(
-      await openTicket({ ...demo, nowMs: () => Date.now() + 3_600_000 }, 'challenge', ticket),
+      await openTicket({ ...deps, nowMs: () => Date.now() + 3_600_000 }, 'challenge', ticket),
       null,
     );
   });

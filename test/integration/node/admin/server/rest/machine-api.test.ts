@@ -9,56 +9,49 @@ import { after, before, describe, it } from 'node:test';
 import { approvalsService } from '#node/admin/features/access/approvals/approvals-service.ts';
 import { operatorsService } from '#node/admin/features/access/operators/operators-service.ts';
 import { organisationsService } from '#node/admin/features/access/organisations/organisations-service.ts';
-import { devicesService } from '#node/admin/features/mail/devices/devices-service.ts';
-import { certificatesService } from '#node/admin/features/pki/certificates/certificates-service.ts';
-import { directoryService } from '#node/admin/features/users/directory/directory-service.ts';
-import { usersService } from '#node/admin/features/users/users/users-service.ts';
 import { ACCESS_RULES } from '#node/admin/server/admin-router.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { tokensService } from '#node/admin/server/rest/tokens-service.ts';
-import { type RealParts, realParts } from '../../../../../support/node/admin/server/real-parts.ts';
-import { type RunningWeb, runningWeb } from '../../../../../support/node/admin/server/running-web.ts';
+import type { WebServer } from '#node/admin/server/web-server.ts';
+import { runningWeb } from '#test/support/node/admin/server/running-web.ts';
+import { serveServices } from '#test/support/node/admin/server/serve-services.ts';
+import type { RunningWeb } from '../../../../../support/node/admin/server/running-web.ts';
 
 const DAY_MS = 86_400_000;
-let stage: RealParts;
 let one: RunningWeb;
-let other: RunningWeb;
+let other: WebServer;
 /** Runs before and after an enrolment is recorded. */
 let around: { before?: () => Promise<void>; after?: () => void } = {};
 
-function gateway(): Promise<RunningWeb> {
-  const { parts } = stage;
-  const people = usersService(parts);
-  const enroll: typeof people.enroll = async (request, by) => {
+before(async () => {
+  one = await runningWeb();
+  const { services, deps } = one;
+  const { enroll } = services.people;
+  services.people.enroll = async (request, by) => {
     await around.before?.();
-    await people.enroll(request, by);
+    await enroll(request, by);
     around.after?.();
   };
-  const [operators, tokens, devices] = [operatorsService(parts), tokensService(parts), devicesService(parts)];
-  const certificates = certificatesService(parts);
-  const directory = directoryService(parts as never);
-  return runningWeb({
-    realPorts: { people: { ...people, enroll }, directory, operators, tokens, devices, certificates },
-  });
-}
-
-before(async () => {
-  stage = await realParts();
-  await stage.addOperator('anna', 'administrator');
-  await stage.addOperator('otto', 'administrator');
-  [one, other] = [await gateway(), await gateway()];
+  for (const id of ['anna', 'otto']) await one.addOperator(id, ['administrator']);
+  other = await serveServices(deps, { ...services, tokens: tokensService(deps) }, deps);
 });
 after(async () => {
+  await other?.stop();
   await one?.dispose();
-  await other?.dispose();
-  await stage?.stop();
 });
 
-const make = (scope: string[], maker = 'anna', organisation: string | null = null) =>
-  tokensService(stage.parts).make({ name: 'test', scope, days: 30, organisation }, stage.by(maker));
+const by = (name: string) => one.by(name === 'cli' ? name : `operator/${name}`);
 
-async function call(token: string, path: string, input?: unknown, { key = '', at = one } = {}) {
+const make = (scope: string[], maker = 'anna', organisation: string | null = null) =>
+  tokensService(one.deps).make({ name: 'test', scope, days: 30, organisation }, by(maker));
+
+async function call(
+  token: string,
+  path: string,
+  input?: unknown,
+  { key = '', at = one as Pick<WebServer, 'url'> } = {},
+) {
   const response = await fetch(`${at.url}/api/v1/${path}`, {
     method: 'POST',
     headers: {
@@ -72,7 +65,7 @@ async function call(token: string, path: string, input?: unknown, { key = '', at
   return { body, headers: response.headers, end: response.ok ? 'done' : `${response.status} ${body.code}` };
 }
 const endOf = async (...words: Parameters<typeof call>): Promise<string> => (await call(...words)).end;
-const events = () => stage.parts.ledger.read(1n, 1000);
+const events = () => one.deps.ledger.read(1n, 1000);
 const wholeLog = async (): Promise<string> =>
   (await events()).map(({ payload }) => Buffer.from(payload)).join();
 const count = async (kind: string): Promise<number> =>
@@ -106,23 +99,22 @@ describe('a token', () => {
   });
 
   it("never exceeds its creator's current rights, and becomes permanently invalid when the creator is disabled", async () => {
-    const operators = operatorsService(stage.parts);
-    await stage.addOperator('mia', 'administrator');
+    const operators = operatorsService(one.deps);
+    await one.addOperator('mia', ['administrator']);
     const { token } = await make(['all'], 'mia');
     assert.equal(await endOf(token, 'people/enroll', person('bob')), 'done');
-    await operators.setRoles({ id: 'mia', roles: ['auditor'] }, stage.by('anna'));
+    await operators.setRoles({ id: 'mia', roles: ['auditor'] }, by('anna'));
     assert.equal(await endOf(token, 'people/enroll', person('carl')), '403 out-of-scope');
     assert.equal(await endOf(token, 'people/list'), 'done');
     for (const enabled of [false, true]) {
-      await operators.setEnabled({ id: 'mia', enabled }, stage.by('anna'));
+      await operators.setEnabled({ id: 'mia', enabled }, by('anna'));
       assert.match((await call(token, 'people/list')).body.detail, /creator was disabled/);
     }
   });
 
   it("is confined to its own organisation and its creator's", async () => {
-    for (const name of ['town', 'port'])
-      await organisationsService(stage.parts).add({ name }, stage.by('anna'));
-    await stage.addOperator('tom', 'administrator');
+    for (const name of ['town', 'port']) await organisationsService(one.deps).add({ name }, by('anna'));
+    await one.addOperator('tom', ['administrator']);
     const [ofTown, ofAll] = [await make(['all'], 'tom', 'town'), await make(['all'], 'tom')];
     assert.equal(await endOf(ofTown.token, 'operators/list'), '403 out-of-scope');
     assert.deepEqual(
@@ -133,7 +125,7 @@ describe('a token', () => {
       await endOf(ofTown.token, 'tokens/revoke', { id: ofAll.id, reason: 'not mine' }),
       '404 unknown',
     );
-    await operatorsService(stage.parts).setScope({ id: 'tom', organisation: 'port' }, stage.by('anna'));
+    await operatorsService(one.deps).setScope({ id: 'tom', organisation: 'port' }, by('anna'));
     assert.equal(await endOf(ofAll.token, 'operators/list'), '403 out-of-scope');
     assert.equal(await endOf(ofTown.token, 'people/list'), '401 no-token');
   });
@@ -150,8 +142,8 @@ describe('a token', () => {
   });
 
   it('requests an approval that another operator can give, but its creator cannot', async () => {
-    const approvals = approvalsService(stage.parts, ACCESS_RULES);
-    await approvals.setPolicy({ acts: ['export-private-key'] }, stage.by('anna'));
+    const approvals = approvalsService(one.deps, ACCESS_RULES);
+    await approvals.setPolicy({ acts: ['export-private-key'] }, by('anna'));
     const scope = ['certificates', 'certificates.exportPrivate'];
     const { token } = await make(scope);
     const [id] = (
@@ -166,10 +158,10 @@ describe('a token', () => {
       decision: 'approve',
       acts: ['export-private-key'],
     } as const;
-    await assert.rejects(approvals.decide(approval, stage.by('anna')), /your own request/);
-    const ofOtto = { ...stage.by('otto'), actor: 'token/x of operator/otto' };
+    await assert.rejects(approvals.decide(approval, by('anna')), /your own request/);
+    const ofOtto = { ...by('otto'), actor: 'token/x of operator/otto' };
     await assert.rejects(approvals.decide(approval, ofOtto), /identify yourself/);
-    await approvals.decide(approval, stage.by('otto'));
+    await approvals.decide(approval, by('otto'));
     assert.equal((await exporting()).end, 'done');
     assert.equal(
       await endOf((await make(scope, 'cli')).token, 'certificates/exportPrivate', wish),
@@ -248,7 +240,7 @@ describe('an idempotency key', () => {
       }),
       'done',
     );
-    const ask = (at: RunningWeb) =>
+    const ask = (at: Pick<WebServer, 'url'>) =>
       call(token, 'devices/newPassword', { name: 'scanner', reason: 'lost' }, { key: 'c', at });
     const first = await ask(one);
     assert.equal(first.end, 'done');
@@ -296,11 +288,11 @@ describe('an idempotency key', () => {
 describe('the validity of a token', () => {
   it('ends when it is revoked or expires', async () => {
     const [revoked, expiring] = [await make(['read']), await make(['read'])];
-    await tokensService(stage.parts).revoke({ id: revoked.id }, stage.by('otto'));
+    await tokensService(one.deps).revoke({ id: revoked.id }, by('otto'));
     assert.match((await call(revoked.token, 'people/list', {}, { at: other })).body.detail, /revoked/);
-    stage.advance(29 * DAY_MS);
+    one.advance(29 * DAY_MS);
     assert.equal(await endOf(expiring.token, 'people/list'), 'done');
-    stage.advance(DAY_MS);
+    one.advance(DAY_MS);
     assert.match((await call(expiring.token, 'people/list')).body.detail, /expired/);
   });
 });

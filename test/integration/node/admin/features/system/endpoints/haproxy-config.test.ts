@@ -10,7 +10,7 @@ import { requireProxyProtocol } from '#node/platform/proxy-protocol/listener.ts'
 import { freePort } from '../../../../../../support/free-port.ts';
 import { until } from '../../../../../../support/gateway/until.ts';
 import { runHaproxy } from '../../../../../../support/haproxy.ts';
-import { gatewayOf } from '../../../../../../support/node/admin/server/demo-endpoints.ts';
+import { gatewayOf } from '../../../../../../support/node/admin/server/fake-cluster/fake-endpoints.ts';
 
 const HOST = '127.0.0.1';
 const REQUEST = 'GET / HTTP/1.1\r\nHost: a\r\n\r\n';

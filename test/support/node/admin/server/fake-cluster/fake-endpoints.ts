@@ -29,7 +29,7 @@ export function gatewayOf(n: number, settings: object = {}): Gateway {
 
 const PAIR = [gatewayOf(1), gatewayOf(2)];
 
-export const demoEndpoints: AdminServices['endpoints'] = {
+export const fakeEndpoints: AdminServices['endpoints'] = {
   haproxy: async ({ bind }) => haproxyConfig(PAIR, bind),
   mailSettings: async () => mailServerSettings(PAIR, ['example.org'], 'mail.example.org'),
 };

@@ -1,11 +1,11 @@
-/** A failover drill that passes at once, for admin API tests. */
+/** A failover drill that passes at once. */
 import type { DrillReport } from '#domain/admin/system/drill-report.ts';
 import type { DrillOperations } from '#node/admin/features/system/drill/drill-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 
 const gateways = ['gw-1', 'gw-2'];
 
-export function demoDrill(done: (name: string, by: Actor) => void): DrillOperations {
+export function fakeDrill(done: (name: string, by: Actor) => void): DrillOperations {
   let report: DrillReport | null = null;
   return {
     status: async () => report,

@@ -1,17 +1,18 @@
-/** In-memory machines with their certificates and network settings, for admin API tests. */
+/** The services that need the daemons of the host or a second gateway, as fakes that keep their state in memory. */
 
 import type { MachineState } from '#node/admin/features/system/host/system-types.ts';
 import type { NetworkView } from '#node/admin/features/system/network/network-service.ts';
 import type { ServerRow } from '#node/admin/features/system/server-certificates/server-certificates-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
+import type { RunningWeb } from './running-web.ts';
 
 const DAY_MS = 86_400_000;
 const TRIAL = '6f1c2a52-0000-4000-8000-000000000001';
 
 type Done = (name: string, by: Actor) => void;
 
-function demoSystem(nowMs: number, done: Done): AdminServices['system'] {
+function fakeSystem(nowMs: number, done: Done): AdminServices['system'] {
   const names = ['ledger', 'keys', 'send', 'protect', 'web', 'receive'] as const;
   let state: MachineState = {
     ...{
@@ -46,7 +47,7 @@ function demoSystem(nowMs: number, done: Done): AdminServices['system'] {
   };
 }
 
-function demoServers(nowMs: number, done: Done): AdminServices['serverCertificates'] {
+function fakeServers(nowMs: number, done: Done): AdminServices['serverCertificates'] {
   const certificate = {
     names: ['gateway.example.org'],
     issuer: 'O=Trust Ltd, CN=Server CA 3',
@@ -101,7 +102,7 @@ function demoServers(nowMs: number, done: Done): AdminServices['serverCertificat
   };
 }
 
-function demoNetwork(done: Done): AdminServices['network'] {
+function fakeNetwork(done: Done): AdminServices['network'] {
   const link = { mac: '52:54:00:12:34:56', isUp: true, dhcp: false, given: [], fixedBy: null };
   let view: NetworkView = {
     state: {
@@ -136,11 +137,19 @@ function demoNetwork(done: Done): AdminServices['network'] {
   };
 }
 
-export const demoMachine = (
-  nowMs: number,
-  done: Done,
-): Pick<AdminServices, 'system' | 'serverCertificates' | 'network'> => ({
-  system: demoSystem(nowMs, done),
-  serverCertificates: demoServers(nowMs, done),
-  network: demoNetwork(done),
-});
+/** Replaces the services that act on the host. Returns the commands that they have received. */
+export function fakeHost({ services }: RunningWeb): readonly string[] {
+  const commands: string[] = [];
+  const done: Done = (name) => void commands.push(name);
+  Object.assign(services, { system: fakeSystem(Date.now(), done), network: fakeNetwork(done) });
+  return commands;
+}
+
+/** Replaces the TLS certificates with those of a gateway in a pair. Returns the commands received. */
+export function fakeServerCertificates({ services }: RunningWeb): readonly string[] {
+  const commands: string[] = [];
+  Object.assign(services, {
+    serverCertificates: fakeServers(Date.now(), (name) => void commands.push(name)),
+  });
+  return commands;
+}

@@ -1,4 +1,4 @@
-/** Two gateways and a witness with a new version available, for admin API tests. */
+/** Two gateways and a witness with a new version available. */
 
 import type { UpgradeRow, UpgradeService } from '#node/admin/features/system/upgrade/upgrade-service.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
@@ -6,7 +6,7 @@ import type { Actor } from '#node/admin/server/api/admin-request.ts';
 const gateways = ['gw-2', 'gw-1'];
 const witnesses = ['witness'];
 
-export function demoUpgrade(
+export function fakeUpgrade(
   state: { upgrade: UpgradeRow | null },
   done: (name: string, by: Actor) => void,
 ): UpgradeService {

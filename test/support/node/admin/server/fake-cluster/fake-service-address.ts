@@ -1,9 +1,9 @@
-/** A pair with a service address, for admin API tests. */
+/** A pair with a service address. */
 import type { GatewayAddressState } from '#node/admin/features/system/service-address/address-types.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import type { AdminServices } from '#node/admin/server/api/context.ts';
 
-export function demoAddress(done: (name: string, by: Actor) => void): AdminServices['serviceAddress'] {
+export function fakeServiceAddress(done: (name: string, by: Actor) => void): AdminServices['serviceAddress'] {
   let service: { name: string | null; addresses: readonly string[] } = {
     name: 'mail.example.org',
     addresses: ['192.0.2.10/24', '2001:db8::10/64'],
