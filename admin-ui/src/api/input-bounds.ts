@@ -278,6 +278,12 @@ export const INPUTS = {
     },
   },
   session: {
+    addApp: {
+      code: {maxLength: 40},
+    },
+    addPasskey: {
+      name: {maxLength: 60},
+    },
     changePassword: {
       next: {minLength: 12, maxLength: 256},
     },

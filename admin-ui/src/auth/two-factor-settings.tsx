@@ -4,6 +4,7 @@ import { useMutation } from '@tanstack/react-query';
 import { type ReactNode, useState } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
+import { INPUTS } from '#ui/api/input-bounds.ts';
 import { invalidate, trpc } from '#ui/api/query-client.ts';
 import { actionProps, CopyTextButton, SecondaryButton, SubtleButton } from '#ui/components/buttons.tsx';
 import { Dialog } from '#ui/components/dialog.tsx';
@@ -154,11 +155,12 @@ interface AddFactorCallbacks {
 interface AddDialogProps extends AddFactorCallbacks {
   readonly title: string;
   readonly label: string;
+  readonly maxLength: number;
   readonly children: ReactNode;
   add(typed: string): Promise<AddFactorResult>;
 }
 
-function AddDialog({ title, label, children, add, onAdded, onClose }: AddDialogProps) {
+function AddDialog({ title, label, maxLength, children, add, onAdded, onClose }: AddDialogProps) {
   const { t } = useTranslation();
   const form = useForm({ typed: '' });
   const addFactor = useMutation({ mutationFn: () => add(form.values.typed), onSuccess: onAdded });
@@ -170,7 +172,7 @@ function AddDialog({ title, label, children, add, onAdded, onClose }: AddDialogP
           label={label}
           {...form.field('typed')}
           autoComplete="off"
-          maxLength={40}
+          maxLength={maxLength}
           required
           data-autofocus
         />
@@ -190,7 +192,13 @@ function AppDialog({ enrolment, ...props }: AddFactorCallbacks & { enrolment: Ap
   const { t } = useTranslation();
   const add = (code: string) => api.session.addApp.mutate({ ticket: enrolment.ticket, code });
   return (
-    <AddDialog title={t('factors.addApp')} label={t('factors.firstCode')} add={add} {...props}>
+    <AddDialog
+      title={t('factors.addApp')}
+      label={t('factors.firstCode')}
+      {...INPUTS.session.addApp.code}
+      add={add}
+      {...props}
+    >
       <BodyText>{t('factors.scan')}</BodyText>
       <img src={enrolment.picture} alt={t('factors.picture')} width={QR_PX} height={QR_PX} />
       <RevealedSecret password={enrolment.secret} />
@@ -204,7 +212,13 @@ function PasskeyDialog({ known, ...props }: AddFactorCallbacks & { known: readon
   const add = async (name: string) =>
     api.session.addPasskey.mutate({ ...(await createPasskey(operator, known)), name, page: location.origin });
   return (
-    <AddDialog title={t('factors.addPasskey')} label={t('factors.passkeyName')} add={add} {...props}>
+    <AddDialog
+      title={t('factors.addPasskey')}
+      label={t('factors.passkeyName')}
+      {...INPUTS.session.addPasskey.name}
+      add={add}
+      {...props}
+    >
       <BodyText>{t('factors.passkeyText', { page: location.origin })}</BodyText>
     </AddDialog>
   );
