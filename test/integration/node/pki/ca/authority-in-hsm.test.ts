@@ -50,8 +50,8 @@ before(async () => {
   const limits = { timeoutMs: 20_000, sessionsMax: SESSIONS, log: processLog('test') };
   token = hsmToken(pool, { pin: settings.pin, refused, ...limits });
   gateway = await scratchGateway(token);
-  const choice = { authorities: true, signing: true, decryption: true, dkim: false, at: AT };
-  const command = { value: choice };
+  const choice = { authorities: true, signing: true, decryption: true, dkim: false };
+  const command = { value: choice, at: AT };
   await execute(gateway.ports.ledger, keyStorageSetting, keyStorageSetting.stream, command, meta());
 });
 after(async () => {

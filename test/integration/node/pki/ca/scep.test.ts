@@ -222,8 +222,8 @@ describe('NDES', () => {
       soft.remove();
     });
     const { ledger } = withHsm.ports;
-    const choice = { authorities: false, signing: true, decryption: true, dkim: false, at: 1 };
-    await execute(ledger, keyStorageSetting, keyStorageSetting.stream, { value: choice }, meta());
+    const choice = { authorities: false, signing: true, decryption: true, dkim: false };
+    await execute(ledger, keyStorageSetting, keyStorageSetting.stream, { value: choice, at: 1 }, meta());
     const user = { name: NDES_USER.name, password: await withHsm.seal(NDES_USER.password) };
     for (const _ of ['enrolment', 'renewal']) {
       const result = await withHsm.ask({ ...issuer, user }, 'kim@example.org');
