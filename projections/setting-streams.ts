@@ -1,9 +1,9 @@
 /** Settings that have no read model because their users read the stream directly. They are folded here to show past states. */
 
-import { STAMPS_STREAM, stampsDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
+import { STAMPS_STREAM, stampIntervalSetting, stampsDecider } from '#domain/admin/audit/checkpoint-stamp.ts';
 import { BACKUP_PLAN_STREAM, backupPlanDecider, targetLocation } from '#domain/admin/backup/backup-plan.ts';
 import { ROLE_SPLIT_STREAM, roleSplitDecider } from '#domain/admin/operators/role-split.ts';
-import { LOG_SETTINGS } from '#domain/admin/settings/log-settings.ts';
+import { LOG_SETTINGS, previewSetting } from '#domain/admin/settings/log-settings.ts';
 import { CHECKLIST_STREAM, checklistDecider } from '#domain/admin/setup/checklist.ts';
 import { settingsDecider } from '#domain/admin/setup/settings-record.ts';
 import { SHARED_SETTINGS_STREAM, sharedSettingsDecider } from '#domain/admin/setup/shared-settings.ts';
@@ -21,8 +21,10 @@ import { type DeclaredSetting, toFields } from '#domain/kernel/setting.ts';
 import { HELD_DIGEST_STREAM, heldDigestDecider } from '#domain/mail/held-digest.ts';
 import { certificateProfileDecider } from '#domain/pki/certificates/certificate-profile.ts';
 import { ISSUING_STREAM, issuingDecider } from '#domain/pki/certificates/issuing.ts';
+import { ownerNoticesSetting } from '#domain/pki/certificates/owner-notice.ts';
 import { REISSUE_STREAM, reissueDecider } from '#domain/pki/certificates/reissue.ts';
 import { COMPANY_KEY_STREAM, companyKeyDecider } from '#domain/pki/keys/company-key.ts';
+import { keyStorageSetting } from '#domain/pki/keys/key-storage-policy.ts';
 import { evolve, type Fold } from './folds.ts';
 import type { RecordedEvent } from './recorded-event.ts';
 import { type StateRow, shortDigest } from './state-row.ts';
@@ -67,8 +69,8 @@ function declared(decider: DeclaredSetting<unknown>): Setting {
   );
 }
 
-const SETTINGS: readonly Setting[] = [
-  ...LOG_SETTINGS.filter(({ admin }) => admin.audit !== 'own-section').map(declared),
+/** In the order of their rows in a past state. Other declared settings follow them. */
+const ORDERED_SETTINGS: readonly Setting[] = [
   setting('certificate-profile/', certificateProfileDecider, (profile) => profile && { ...profile }),
   setting(ISSUING_STREAM, issuingDecider, ({ people, servers, requests }) => ({
     people,
@@ -91,6 +93,7 @@ const SETTINGS: readonly Setting[] = [
       ? null
       : { servers: used.map(([server, shared]) => sharedFields(server, shared)) };
   }),
+  declared(ownerNoticesSetting),
   setting(REISSUE_STREAM, reissueDecider, (reissue) =>
     reissue.status === 'none' ? null : { state: reissue.status, plan: reissue.plan, people: reissue.people },
   ),
@@ -104,10 +107,13 @@ const SETTINGS: readonly Setting[] = [
       trusts: trusts.map(shortDigest),
     })),
   })),
+  declared(keyStorageSetting),
   setting(HELD_DIGEST_STREAM, heldDigestDecider, ({ settings }) => settings && { ...settings }),
+  declared(previewSetting),
   setting(MONTHLY_REPORT_STREAM, monthlyReportDecider, ({ to }) => (to.length > 0 ? { to } : null)),
   setting(CHECKLIST_STREAM, checklistDecider, (dismissed) => (dismissed.length > 0 ? { dismissed } : null)),
   setting(ROLE_SPLIT_STREAM, roleSplitDecider, (isConfirmed) => (isConfirmed ? { isConfirmed } : null)),
+  declared(stampIntervalSetting),
   setting(STAMPS_STREAM, stampsDecider, ({ last, failure }) => ({
     stampedUntil: last?.position ?? null,
     failure: failure?.why ?? null,
@@ -136,6 +142,11 @@ const SETTINGS: readonly Setting[] = [
       : null,
   ),
 ];
+
+const needsRow = ({ stream, admin }: DeclaredSetting<unknown>): boolean =>
+  admin.audit !== 'own-section' && !ORDERED_SETTINGS.some((listed) => listed.stream === stream);
+
+const SETTINGS: readonly Setting[] = [...ORDERED_SETTINGS, ...LOG_SETTINGS.filter(needsRow).map(declared)];
 
 const isPrefix = ({ stream }: Setting): boolean => stream.endsWith('/');
 
