@@ -8,7 +8,7 @@ import type { ConditionDefinition, Test } from './condition-kind.ts';
 import { DIRECTORY_CONDITIONS } from './directory-conditions.ts';
 import type { DirectoryNames } from './facts.ts';
 import { AUTHENTICATION_CONDITIONS, MESSAGE_CONDITIONS } from './message-conditions.ts';
-import type { Reason } from './reasons.ts';
+import { type Reason, reason } from './reasons.ts';
 import type { Definitions } from './rule-set-definitions.ts';
 import { problemAt, type RuleSetProblem } from './schema-problems.ts';
 
@@ -84,7 +84,7 @@ export function conditionWarnings(
 }
 
 function collectProblems(c: Condition, check: Check, path = '', depth = 0): RuleSetProblem[] {
-  if (depth > DEPTH_MAX) return [{ path, message: 'groups are nested too deeply' }];
+  if (depth > DEPTH_MAX) return [problemAt(path, reason('problem.nestedTooDeeply'))];
   const inner = (member: Condition, step: string): RuleSetProblem[] =>
     collectProblems(member, check, `${path}.${step}`, depth + 1);
   if ('all' in c) return c.all.flatMap((member, i) => inner(member, `all.${i}`));

@@ -153,21 +153,7 @@ function sizeProblems(ruleSet: RuleSet): RuleSetProblem[] {
   const bytes = Buffer.byteLength(JSON.stringify(ruleSet));
   if (bytes <= RULE_SET_BYTES_MAX) return [];
   const kilobytes = Math.ceil(bytes / 1000);
-  return [
-    {
-      path: 'lists',
-      message: `the rules and lists total ${kilobytes} KB; the limit is ${RULE_SET_BYTES_MAX / 1000} KB`,
-    },
-  ];
-}
-
-/** The first problem as a sentence that names the rule, or null if the rule set is valid. */
-export function firstProblem(ruleSet: RuleSet): string | null {
-  const result = parseRuleSet(ruleSet);
-  const first = 'problems' in result ? result.problems[0] : undefined;
-  if (!first) return null;
-  const rule = ruleSet.rules[Number(/^rules\.(\d+)/.exec(first.path)?.[1])];
-  return `${rule ? `Rule '${rule.name}', ` : ''}${first.path}: ${first.message}`;
+  return [problemAt('lists', reason('problem.tooLarge', { kilobytes, max: RULE_SET_BYTES_MAX / 1000 }))];
 }
 
 function ruleProblems(

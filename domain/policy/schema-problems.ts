@@ -33,15 +33,14 @@ export function schemaProblems(
   const problem = (why: Reason): RuleSetProblem[] => [problemAt(path.join('.'), why)];
   const last = path.at(-1);
   if (last === 'otherwise' && (value === undefined || value === null))
-    return problem('specify what happens when no method is possible: back-to-sender, hold or clear');
+    return problem(reason('problem.otherwiseMissing'));
   if (issue.code === 'too_small' && issue.minimum === 1 && issue.origin !== 'number')
     return problem(reason('problem.empty'));
   if (issue.code === 'invalid_format' && issue.message === EMAIL_EXPECTED)
     return problem(reason('problem.emailExpected'));
   if (issue.code !== 'invalid_union') return problem(valueProblem(issue, value));
-  if (last === 'do') return problem(`unknown action '${String(value)}'`);
-  if (last === 'sender' || last === 'recipient')
-    return problem('an address or a list of addresses is expected');
+  if (last === 'do') return problem(reason('problem.unknownAction', { name: String(value) }));
+  if (last === 'sender' || last === 'recipient') return problem(reason('problem.addressesExpected'));
   const asText = issue.errors.find(([error]) => error?.path.length === 0 && expectsString(error));
   if (asText) {
     const asList = issue.errors.find((errors) => errors !== asText);
@@ -49,18 +48,15 @@ export function schemaProblems(
     return intended.flatMap((inner) => schemaProblems(inner, input, path));
   }
   if (typeof value !== 'object' || value === null || Array.isArray(value))
-    return problem('a condition is expected, such as `direction: outgoing`');
+    return problem(reason('problem.conditionExpected'));
   const [first, second] = Object.keys(value);
-  if (first === undefined) return problem('the condition is missing');
-  if (second !== undefined) {
-    const both = `'${first}' and '${second}' are two conditions`;
-    return problem(`${both}: make each a separate list item under \`all:\` or \`any:\``);
-  }
+  if (first === undefined) return problem(reason('problem.conditionMissing'));
+  if (second !== undefined) return problem(reason('problem.twoConditions', { first, second }));
   // The intended union member is the one that recognises this key.
   const intended = issue.errors.find(
     (errors) => !errors.some((e) => e.code === 'unrecognized_keys' && e.path.length === 0),
   );
-  if (!intended) return problem(`unknown condition '${first}'`);
+  if (!intended) return problem(reason('problem.unknownCondition', { name: first }));
   return intended.flatMap((inner) => schemaProblems(inner, input, path));
 }
 

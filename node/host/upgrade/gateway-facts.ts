@@ -5,6 +5,22 @@
 import { z } from 'zod';
 import { type GatewayRole, votes } from '#domain/cluster/gateway-role.ts';
 import type { DrainMode } from '#domain/cluster/upgrade.ts';
+import { createFormatter, type Message, type Params } from '#domain/kernel/text/message.ts';
+import catalogue from '#locales/en/admin/upgrade-obstacles.json' with { type: 'json' };
+
+/** Why an upgrade has to wait. A string is an English text that has no code. */
+export type Obstacle = string | Message<`upgradeObstacle.${keyof typeof catalogue.upgradeObstacle}`>;
+
+export const obstacle = (code: keyof typeof catalogue.upgradeObstacle, params: Params = {}): Obstacle => ({
+  code: `upgradeObstacle.${code}`,
+  params,
+});
+
+const format = createFormatter(catalogue);
+
+/** In English. */
+export const describeObstacle = (found: Obstacle): string =>
+  typeof found === 'string' ? found : format(found.code, found.params);
 
 /** Exchanged between gateways of different versions, so fields may only be added. */
 export const gatewayFacts = z.object({
@@ -35,8 +51,8 @@ export interface SurveyedMember {
 /** The current state of all members. */
 export interface Survey {
   readonly members: readonly SurveyedMember[];
-  /** A sentence describing another membership operation in progress, or empty. */
-  readonly busy: string;
+  /** Another membership operation in progress, or empty. */
+  readonly busy: Obstacle;
   /** A gateway is being kept drained. Only one at a time can hand over its messages. */
   readonly hasDeparture: boolean;
 }
@@ -50,24 +66,22 @@ export function upgradeOrder({ members }: Survey, version: string): SurveyedMemb
 }
 
 /** A member may go down only while all others are up. That preserves the majority and the second copy of each message. */
-export function obstaclesIn({ members, busy }: Survey): string[] {
+export function obstaclesIn({ members, busy }: Survey): Obstacle[] {
   const found = members.map(({ name, role, alive, facts }) => {
-    if (role === 'witness') return alive === false ? `the witness ${name} is not responding` : '';
-    if (facts === null)
-      return `${name} is not responding${alive ? ', or its version is too old to be upgraded from here' : ''}`;
-    if (facts.isInstalling) return `${name} is installing a version`;
-    return facts.unwell === '' ? '' : `${name} is unhealthy: ${facts.unwell}`;
+    if (role === 'witness') return alive === false ? obstacle('witnessDown', { name }) : '';
+    if (facts === null) return obstacle(alive ? 'downOrTooOld' : 'gatewayDown', { name });
+    if (facts.isInstalling) return obstacle('installing', { name });
+    return facts.unwell === '' ? '' : obstacle('unhealthy', { name, detail: facts.unwell });
   });
-  return [busy, ...found].filter((sentence) => sentence !== '');
+  return [busy, ...found].filter((entry) => entry !== '');
 }
 
 /** Why the gateway cannot get the version. Empty if it can, or already has it. */
-export function lacksVersion({ name, facts }: SurveyedMember, version: string): string {
+export function lacksVersion({ name, facts }: SurveyedMember, version: string): Obstacle {
   if (facts === null || facts.version === version) return '';
   if (facts.offers === null)
-    return isOlder(version, facts.version) ? `${name} runs ${facts.version}, which is newer` : '';
-  if (facts.offers.includes(version)) return '';
-  return `${version} is not available on ${name}: run apt-get update there, or put the package into /var/cache/sealgate-upgrade`;
+    return isOlder(version, facts.version) ? obstacle('runsNewer', { name, version: facts.version }) : '';
+  return facts.offers.includes(version) ? '' : obstacle('notAvailable', { name, version });
 }
 
 /** npm writes a prerelease as `1.0.0-dev`, and a Debian package as `1.0.0~dev+COUNT.gHASH` (docs/development/building.md). */

@@ -3,7 +3,7 @@
  * state. All state is in the log or the installer, so the new version continues where the old one stopped.
  */
 import type { DrainMode, Upgrade, UpgradeMode } from '#domain/cluster/upgrade.ts';
-import { drainModeOf, lacksVersion, obstaclesIn, type Survey } from './gateway-facts.ts';
+import { describeObstacle, drainModeOf, lacksVersion, obstaclesIn, type Survey } from './gateway-facts.ts';
 import type { Installer } from './installer.ts';
 
 export type StepOutcome =
@@ -60,9 +60,9 @@ async function chooseMode({ version, withoutDrain }: Upgrade, ports: StepPorts):
   const thisMember = survey.members.find(({ node }) => node === ports.node);
   if (!thisMember?.facts) return { kind: 'fault', why: 'it is no longer a member of the cluster' };
   const obstacles = obstaclesIn(survey);
-  if (obstacles.length > 0) return waitsFor(obstacles.join('; '));
+  if (obstacles.length > 0) return waitsFor(obstacles.map(describeObstacle).join('; '));
   const versionProblem = lacksVersion(thisMember, version);
-  if (versionProblem !== '') return { kind: 'fault', why: versionProblem };
+  if (versionProblem !== '') return { kind: 'fault', why: describeObstacle(versionProblem) };
   const drain = ports.version === version ? 'none' : drainModeOf(thisMember, survey, withoutDrain);
   return { kind: 'done', way: { drain, byHand: thisMember.facts.offers === null, from: ports.version } };
 }
@@ -83,7 +83,8 @@ async function installedByHand(
   const survey = await ports.survey();
   const others = survey.members.filter(({ node }) => node !== ports.node);
   const obstacles = obstaclesIn({ ...survey, members: others });
-  if (obstacles.length > 0) return waitsFor(`do not install yet: ${obstacles.join('; ')}`);
+  if (obstacles.length > 0)
+    return waitsFor(`do not install yet: ${obstacles.map(describeObstacle).join('; ')}`);
   return { kind: 'goes-on', why: '' };
 }
 
@@ -104,7 +105,7 @@ async function install(
   }
   if (ports.version === version) return DONE;
   const obstacles = obstaclesIn(await ports.survey()); // This process may have been down since the last check.
-  if (obstacles.length > 0) return waitsFor(obstacles.join('; '));
+  if (obstacles.length > 0) return waitsFor(obstacles.map(describeObstacle).join('; '));
   await ports.installer.install(version);
   return { kind: 'goes-on', why: '' };
 }

@@ -8,6 +8,7 @@ import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { CLUSTER_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
+import { reasonText } from '#ui/api/reasons.ts';
 import type { UpgradePlan, UpgradeRow, UpgradeStatus } from '#ui/api/types.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
@@ -156,7 +157,8 @@ function UpgradeDialog({ onClose }: { onClose(): void }) {
   );
 }
 
-function Plan({ plan: { version, turns: gatewayPlans, witnesses, obstacles } }: { plan: UpgradePlan }) {
+function Plan({ plan }: { plan: UpgradePlan }) {
+  const { version, turns: gatewayPlans, witnesses, obstacles, obstacleCodes } = plan;
   const { t } = useTranslation();
   const steps = gatewayPlans.map(({ name, drain, byHand: isManual, pausesChanges }) =>
     [
@@ -172,7 +174,7 @@ function Plan({ plan: { version, turns: gatewayPlans, witnesses, obstacles } }: 
       {gatewayPlans.length === 0 && <BodyText>{t('upgrade.allRun', { version })}</BodyText>}
       {obstacles.length > 0 && (
         <Notice tone="warn" title={t('upgrade.obstacles')}>
-          <StepList steps={obstacles} />
+          <StepList steps={obstacles.map((english, index) => reasonText(obstacleCodes[index], english, t))} />
         </Notice>
       )}
     </>

@@ -1,6 +1,8 @@
 /** Requests between the gateways' admin servers. They travel through `peer` as JSON, and `ask` names their kind. */
-import type { z } from 'zod';
+
+import { z } from 'zod';
 import { parseJsonOrNull } from '#domain/kernel/parse-json.ts';
+import type { Message } from '#domain/kernel/text/message.ts';
 import { type OthersClient, PEER_QUERY_TIMEOUT_MS } from '#node/cluster/peer/others-client.ts';
 
 /** One kind of request. Its name and fields are a protocol between releases: fields may only be added. */
@@ -9,6 +11,15 @@ export interface PeerRequest<Params, Result, Parsed = Params> {
   readonly params: z.ZodType<Parsed, Params>;
   readonly result: z.ZodType<Result>;
 }
+
+const message: z.ZodType<Message> = z.lazy(() => {
+  const part = z.union([z.string(), message]);
+  const params = z.record(z.string(), z.union([part, z.number(), z.array(part)]));
+  return z.object({ code: z.string(), params: params.exactOptional() });
+});
+
+/** The code of a refusal in a response. Earlier versions send none, and a malformed one is ignored. */
+export const peerMessageCode = message.optional().catch(undefined);
 
 export function definePeerRequest<Params extends object, Result, Parsed>(
   name: string,

@@ -2,7 +2,7 @@
 import type { Message } from '#domain/kernel/text/message.ts';
 
 /** A text inside another: a refusal's text, or any error. A string is quoted as it is. */
-export type Cause = string | { readonly message: string; readonly messageCode?: Message };
+export type Cause = string | { readonly message: string; readonly messageCode?: Message | undefined };
 
 export interface RefusalFacts {
   'approvals.actionsForbidden': { actions: readonly string[] };
@@ -104,6 +104,7 @@ export interface RefusalFacts {
   'operators.unknownRole': { role: string; roles: readonly string[] };
   'organisations.addressOutside': { address: string };
   'organisations.notEmpty': { remaining: readonly string[] };
+  'policy.invalidRule': { rule: string; path: string; problem: Cause };
   'policy.messageTooLarge': { max: number };
   'policy.noneAtPosition': { position: string };
   'policy.processingFails': { detail: string };
@@ -161,7 +162,7 @@ export interface RefusalFacts {
   'tables.unreadableWorkbook': { problem: Cause };
   'tables.workbook.tooManyColumns': { max: number };
   'tokens.scopeUnavailable': { scopes: readonly string[] };
-  'upgrade.cannotStart': { detail: string };
+  'upgrade.cannotStart': { detail: Cause };
   'users.addressOutside': { address: string };
   'virtualAddress.noInterface': { address: string };
   'virtualAddress.taken': { address: string; gateway: string };

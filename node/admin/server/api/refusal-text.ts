@@ -49,12 +49,14 @@ export function refusalText<Code extends TextCode>(code: Code, ...[facts]: Facts
   return { message: format(code, english), messageCode: { code: `refused.${code}`, params } };
 }
 
-/** Errors from other processes and gateways carry only English text. It has a code if a catalogue contains exactly that text. */
+/** Errors from other processes and older gateways carry only English text. It has a code if a catalogue contains exactly that text. */
 export function findMessageCode({ message, messageCode }: Exclude<Cause, string>): Message | undefined {
   if (messageCode) return messageCode;
   codesByText ??= new Map(
     [catalogue, clusterCatalogue].flatMap((texts: Catalogue) =>
-      catalogueEntries(texts).map(([code, text]) => [text, code] as const),
+      catalogueEntries(texts)
+        .filter(([, text]) => !text.includes('{{'))
+        .map(([code, text]) => [text, code] as const),
     ),
   );
   const code = codesByText.get(message);
@@ -69,6 +71,12 @@ export function quotedText(cause: Cause): RefusalText {
   return messageCode ? { message, messageCode } : refusalText('general.quoted', { text: message });
 }
 
-/** Joins one or more texts with semicolons. */
-export const joinTexts = (texts: readonly RefusalText[]): RefusalText =>
-  texts.reduce((first, rest) => refusalText('general.sequence', { first, rest }));
+/** Joins one or more texts with semicolons. Halving keeps the code shallow enough for `JSON.stringify`, however many there are. */
+export function joinTexts(texts: readonly RefusalText[]): RefusalText {
+  if (texts.length <= 1) return texts[0] ?? quotedText('');
+  const half = Math.ceil(texts.length / 2);
+  return refusalText('general.sequence', {
+    first: joinTexts(texts.slice(0, half)),
+    rest: joinTexts(texts.slice(half)),
+  });
+}

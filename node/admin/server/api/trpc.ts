@@ -27,6 +27,7 @@ import {
   type ReadDeclaration,
 } from './procedure-meta.ts';
 import { findMessageCode, refusalText } from './refusal-text.ts';
+import { UnprocessableError } from './unprocessable-error.ts';
 
 const TRPC_CODES: Readonly<Record<RefusalCode, TRPCError['code']>> = {
   unknown: 'NOT_FOUND',
@@ -58,10 +59,10 @@ const t = initTRPC
     isDev: false, // Never include a stack trace in a response.
     errorFormatter({ shape, error }) {
       const refusal = error.cause instanceof AdminRefusal ? error.cause.code : null;
-
       const invalid = error.cause instanceof z.ZodError ? error.cause.issues.map(invalidField) : null;
       const message = error.code === 'INTERNAL_SERVER_ERROR' ? 'internal error' : shape.message;
-      const messageCode = findMessageCode(error.cause instanceof AdminRefusal ? error.cause : { message });
+      const text = error instanceof UnprocessableError ? error : { message };
+      const messageCode = findMessageCode(error.cause instanceof AdminRefusal ? error.cause : text);
       return {
         ...shape,
         message: invalid ? 'invalid input' : message,

@@ -1,11 +1,11 @@
 /** Procedures for the caller's own session: sign in and out, get the current operator, re-authenticate, change the password. */
 
-import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import { type PlainTextCode, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { actorOf, change, read, router } from '#node/admin/server/api/trpc.ts';
+import { UnprocessableError } from '#node/admin/server/api/unprocessable-error.ts';
 import { isGuessable } from '#node/platform/auth/guessable.ts';
 import { timeZoneOf } from '#node/platform/config/time-zone.ts';
 import { hashPassword, PASSWORD_CHARS_MAX, PASSWORD_CHARS_MIN } from './password.ts';
@@ -32,8 +32,7 @@ async function replaceToken(ctx: AdminContext, token: string | null): Promise<vo
   ctx.setToken(token);
 }
 
-const unprocessable = (text: PlainTextCode): TRPCError =>
-  new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message: refusalText(text).message });
+const unprocessable = (text: PlainTextCode) => new UnprocessableError(refusalText(text));
 
 export const sessionRouter = router({
   current: read({ access: 'public', scope: 'organisation', past: 'ignored', discloses: 'nothing' }).query(

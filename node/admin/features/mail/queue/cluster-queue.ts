@@ -262,7 +262,8 @@ function queueHandler<Params, Response>(
 ): PeerHandler {
   return peerHandler(request, (params) =>
     handle(params).catch((error: unknown) => {
-      if (error instanceof AdminRefusal) return { refused: error.code, message: error.message };
+      if (error instanceof AdminRefusal)
+        return { refused: error.code, message: error.message, messageCode: error.messageCode };
       throw error;
     }),
   );

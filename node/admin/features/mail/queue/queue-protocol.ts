@@ -10,7 +10,7 @@ import { HELD_KINDS } from '#domain/mail/held-kind.ts';
 import type { MailOutline } from '#domain/mail/mail-outline.ts';
 import type { MessagePreview } from '#domain/mail/message-preview.ts';
 import type { RefusalCode } from '#node/admin/server/api/admin-request.ts';
-import { definePeerRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { definePeerRequest, peerMessageCode } from '#node/admin/server/api/gateway-requests.ts';
 import { orderInput, PAGE_ROWS_MAX } from '#node/admin/server/api/page-input.ts';
 import type { CommandResult } from '#node/storage/queue/queue-command.ts';
 import { CURSOR_CHARS_MAX } from './pagination.ts';
@@ -84,6 +84,7 @@ const candidate = z.object({ id: waitingId, recipients: z.array(z.string()).read
 const refusalSchema = z.object({
   refused: z.custom<RefusalCode>((word) => typeof word === 'string'),
   message: z.string(),
+  messageCode: peerMessageCode,
 });
 export type QueueRefusal = z.infer<typeof refusalSchema>;
 

@@ -111,7 +111,11 @@ export function undecidedMethods(deps: AuthoritiesDeps) {
       const candidates = all.map((item) => ({ id: `smime/${item.sha256}`, recipients: [], item }));
       const { item } = resolveShortId(id, candidates, 'ca.notUndecided');
       const entry = await importCertificate(deps, readCertificate(fromBase64Url(item.der)), null, by, 0);
-      if (entry.outcome === 'refused') throw new AdminRefusal('not-allowed', quotedText(entry.note));
+      if (entry.outcome === 'refused')
+        throw new AdminRefusal(
+          'not-allowed',
+          quotedText({ message: entry.note, messageCode: entry.noteCode }),
+        );
       await awaitReadModels(deps);
       const known = deps.models.certificates.get(item.sha256);
       if (!known) throw new Error('the imported CA is missing from the read model');

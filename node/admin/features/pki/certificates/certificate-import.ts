@@ -178,7 +178,11 @@ function requireReadableEntry(entries: readonly ImportEntry[]): void {
   if (entries.some((entry) => entry.what !== 'unreadable')) return;
   const problem =
     entries.length > 0
-      ? joinTexts(entries.map(({ name, note }) => refusalText('general.named', { name, problem: note })))
+      ? joinTexts(
+          entries.map(({ name, note, noteCode }) =>
+            refusalText('general.named', { name, problem: { message: note, messageCode: noteCode } }),
+          ),
+        )
       : refusalText('certificates.emptyFile');
   throw new AdminRefusal('malformed', 'certificates.nothingReadable', { problem });
 }

@@ -1,6 +1,5 @@
 /** Procedures for the rule set: read, draft, publish and dry run. */
 
-import { TRPCError } from '@trpc/server';
 import { z } from 'zod';
 import { pdfPolicySchema } from '#domain/partners/pdf/pdf-policy.ts';
 import { webmailPolicySchema } from '#domain/partners/webmail/webmail-policy.ts';
@@ -10,7 +9,7 @@ import { CONTENT_TEMPLATES, withContentTemplate } from '#domain/policy/content-t
 import { lacksConversationRule, withConversationRule } from '#domain/policy/conversation-rule.ts';
 import { type CoverageGap, coverageGaps } from '#domain/policy/coverage.ts';
 import type { DirectoryNames } from '#domain/policy/facts.ts';
-import { firstProblem, parseRuleSet, type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
+import { parseRuleSet, type RuleSet, ruleSetSchema } from '#domain/policy/rule-set.ts';
 import type { RuleSetProblem } from '#domain/policy/schema-problems.ts';
 import { weakenedRules } from '#domain/policy/weakened-rules.ts';
 import de from '#locales/de/conditions.json' with { type: 'json' };
@@ -29,7 +28,9 @@ import {
   reason,
   router,
 } from '#node/admin/server/api/trpc.ts';
+import { UnprocessableError } from '#node/admin/server/api/unprocessable-error.ts';
 import { readRuleSource, ruleSourceOf } from './rule-source.ts';
+import { requireValidRuleSet } from './valid-rule-set.ts';
 
 const SOURCE_CHARS_MAX = 2 * 1024 * 1024; // 5,000 rules of 400 characters.
 const TEXT_CHARS_MAX = 100_000;
@@ -152,8 +153,7 @@ export const policyRouter = router({
   check: read({ access: 'rules', scope: 'organisation', past: false, discloses: 'nothing' })
     .input(z.strictObject({ organisation, book: ruleSetSchema, planned: plannedSettings.optional() }))
     .mutation(async ({ ctx, input }) => {
-      const message = firstProblem(input.book);
-      if (message !== null) throw new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
+      requireValidRuleSet(input.book);
       return ctx.services.policy.check(input);
     }),
 
@@ -191,15 +191,13 @@ export const policyRouter = router({
               encryptUnreadable: input.encryptUnreadable,
             });
       if (book !== null) return { book };
-      const { message } = refusalText('policy.ruleNameTaken');
-      throw new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
+      throw new UnprocessableError(refusalText('policy.ruleNameTaken'));
     }),
 
   saveDraft: change({ access: 'rules', scope: 'organisation', discloses: 'nothing' })
     .input(z.strictObject({ organisation, book: ruleSetSchema, version, reason: optionalReason }))
     .mutation(async ({ ctx, input }) => {
-      const message = firstProblem(input.book);
-      if (message !== null) throw new TRPCError({ code: 'UNPROCESSABLE_CONTENT', message });
+      requireValidRuleSet(input.book);
       const { reason: why, ...draft } = input;
       await ctx.services.policy.saveDraft(draft, actorOf(ctx, why));
     }),

@@ -6,7 +6,12 @@ import { z } from 'zod';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { willRecord } from '#node/admin/server/api/downgrade-guard.ts';
-import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import {
+  definePeerRequest,
+  peerHandler,
+  peerMessageCode,
+  sendRequest,
+} from '#node/admin/server/api/gateway-requests.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
@@ -34,6 +39,7 @@ const actor = z.object({ actor: z.string(), reason: z.string(), requestId: z.str
 interface HostResponse {
   readonly state?: MachineState;
   readonly refused?: string;
+  readonly messageCode?: unknown;
 }
 
 export const HOST_STATE = definePeerRequest('machine', z.object({}), z.custom<HostResponse>());
@@ -57,7 +63,7 @@ const EVENTS: Readonly<Record<MachineRequest['act'], string>> = {
 };
 
 function toRefusal(error: unknown): HostResponse {
-  if (error instanceof AdminRefusal) return { refused: error.message };
+  if (error instanceof AdminRefusal) return { refused: error.message, messageCode: error.messageCode };
   throw error;
 }
 
@@ -128,7 +134,9 @@ export function systemService(deps: SystemDeps, status: StatusService, daemon: P
       if (!found) throw new AdminRefusal('unknown', 'cluster.noGateway', { gateway });
       const response = await runRemotely(found.node, request, by);
       if (response === null) throw new AdminRefusal('not-allowed', 'host.gatewayNotResponding', { gateway });
-      if (response.refused !== undefined) throw new AdminRefusal('not-allowed', quotedText(response.refused));
+      if (response.refused === undefined) return;
+      const messageCode = peerMessageCode.parse(response.messageCode);
+      throw new AdminRefusal('not-allowed', quotedText({ message: response.refused, messageCode }));
     },
     /** Stores it on every gateway. `missingOn` names those that did not confirm it, such as older versions. */
     async setRoutePassword(

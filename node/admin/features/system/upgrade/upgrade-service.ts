@@ -18,11 +18,14 @@ import type { StatusService } from '#node/admin/features/monitoring/status/statu
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { type AlertSource, createAlert } from '#node/admin/server/api/alert-source.ts';
 import { definePeerRequest, peerHandler, sendRequest } from '#node/admin/server/api/gateway-requests.ts';
+import { joinTexts, quotedText, type RefusalText } from '#node/admin/server/api/refusal-text.ts';
 import { perform, refusal, throwRefusal, type Undated } from '#node/admin/server/api/service-deps.ts';
 import {
   commonVersions,
+  describeObstacle,
   drainModeOf,
   lacksVersion,
+  type Obstacle,
   obstaclesIn,
   outdatedGateways,
   type Survey,
@@ -62,6 +65,8 @@ export interface UpgradePlan {
   readonly witnesses: readonly string[];
   /** Why the upgrade cannot start now, one sentence each. */
   readonly obstacles: readonly string[];
+  /** The same obstacles as message codes. One that has no code is its English text. */
+  readonly obstacleCodes: readonly Obstacle[];
 }
 
 export interface UpgradeRow {
@@ -187,9 +192,9 @@ function upgradeService(
       if (last?.state === 'running' && last.version === version) return;
       if (currentGatewayOf(last) !== null) throw refusal('another-upgrade');
       const found = await survey().catch(throwRefusal);
-      const { obstacles } = planOf(found, version, withoutDrain);
+      const obstacles = planOf(found, version, withoutDrain).obstacleCodes.map(obstacleText);
       if (obstacles.length > 0)
-        throw new AdminRefusal('not-allowed', 'upgrade.cannotStart', { detail: obstacles.join('; ') });
+        throw new AdminRefusal('not-allowed', 'upgrade.cannotStart', { detail: joinTexts(obstacles) });
       const gateways = upgradeOrder(found, version).map(({ node, name }) => ({ node, name }));
       const request = { version, gateways, withoutDrain, patienceMs: minutes * 60_000 }; // legacy name
       await record(deps, { type: 'BeginUpgrade', ...request }, by);
@@ -213,6 +218,9 @@ function upgradeService(
   };
 }
 
+const obstacleText = (found: Obstacle): RefusalText =>
+  typeof found === 'string' ? quotedText(found) : { message: describeObstacle(found), messageCode: found };
+
 function planOf(survey: Survey, requestedVersion: string | undefined, withoutDrain: boolean): UpgradePlan {
   const { members } = survey;
   const offers = commonVersions(survey);
@@ -220,6 +228,7 @@ function planOf(survey: Survey, requestedVersion: string | undefined, withoutDra
   const pendingGateways = upgradeOrder(survey, version);
   const missingVersionProblems =
     version === '' ? [] : pendingGateways.map((member) => lacksVersion(member, version));
+  const obstacles = [...obstaclesIn(survey), ...missingVersionProblems.filter((problem) => problem !== '')];
   const hasOneVoter = members.length > 1 && members.filter(votes).length === 1;
   return {
     version,
@@ -232,7 +241,8 @@ function planOf(survey: Survey, requestedVersion: string | undefined, withoutDra
       pausesChanges: hasOneVoter && votes(member),
     })),
     witnesses: members.flatMap(({ name, role }) => (role === 'witness' ? [name] : [])),
-    obstacles: [...obstaclesIn(survey), ...missingVersionProblems.filter((sentence) => sentence !== '')],
+    obstacles: obstacles.map(describeObstacle),
+    obstacleCodes: obstacles,
   };
 }
 

@@ -12,7 +12,7 @@ import type { ServiceDeps } from '#node/admin/server/api/service-deps.ts';
 import type { ClusterClient } from '#node/cluster/administration/client.ts';
 import { type ObservedMember, observedMembers } from '#node/cluster/membership/member/seen-members.ts';
 import type { OthersClient } from '#node/cluster/peer/others-client.ts';
-import { type GatewayFacts, gatewayFacts, type Survey } from '#node/host/upgrade/gateway-facts.ts';
+import { type GatewayFacts, gatewayFacts, obstacle, type Survey } from '#node/host/upgrade/gateway-facts.ts';
 import type { Installer } from '#node/host/upgrade/installer.ts';
 import { VERSION } from '#node/platform/runtime/version.ts';
 import { loadState } from '#node/storage/ledger/execute.ts';
@@ -90,8 +90,8 @@ export function surveyor(deps: SurveyDeps, service: StatusService, installer: In
       const replaced = await loadState(ledger, replacementDecider, REPLACEMENT_STREAM);
       const { operator } = await departureBy(deps);
       const departure = operator?.givenUp === '' ? operator : null;
-      const leaving = departure?.aim === 'out' ? 'a gateway is leaving the cluster' : '';
-      const busy = replaced ? `${replaced.name} is being replaced` : leaving || settling;
+      const leaving = departure?.aim === 'out' ? obstacle('leaving') : '';
+      const busy = replaced ? obstacle('replacing', { name: replaced.name }) : leaving || settling;
       return { members: all, busy, hasDeparture: departure !== null };
     },
   };

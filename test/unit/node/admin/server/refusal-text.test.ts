@@ -1,13 +1,17 @@
 /** A refusal has one English text for the API and the CLI, and a code from which the admin UI shows it in its own language. */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { it } from 'node:test';
 import { createInstance } from 'i18next';
 import { catalogueEntries } from '#domain/kernel/text/message.ts';
+import { ACT_ON_MESSAGE } from '#node/admin/features/mail/queue/queue-protocol.ts';
+import { requireValidRuleSet } from '#node/admin/features/policy/rules/valid-rule-set.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { joinTexts, quotedText, type RefusalText, refusalText } from '#node/admin/server/api/refusal-text.ts';
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { refusedBecause } from '#node/cluster/administration/cluster-error.ts';
+import { describeObstacle, obstaclesIn } from '#node/host/upgrade/gateway-facts.ts';
 import { adminTexts } from '#test/support/admin-texts.ts';
 import { reasonText } from '../../../../../admin-ui/src/api/reasons.ts';
 
@@ -63,6 +67,43 @@ it("translates a decider's refusal, also one that another process reports as tex
 it('does not translate a fact that happens to equal a text', () => {
   const [, german] = bothTexts(refusalText('operators.noRole', { role: 'none' }));
   assert.equal(german, 'Die Rolle none existiert nicht.');
+});
+
+it('joins thousands of texts, as for a file in which every entry is damaged', () => {
+  const names = Array.from({ length: 20_000 }, (_, index) => `entry ${index}`);
+  assert.deepEqual(bothTexts(joinTexts(names.map(quotedText))), [names.join('; '), names.join('; ')]);
+});
+
+it('translates the error in a rule set, and names its rule', () => {
+  const rule = { name: '$t(x)', when: { direction: 'outgoing' }, passes: [{ actions: [{ do: 'nothing' }] }] };
+  assert.throws(
+    () => requireValidRuleSet({ version: 1, rules: [rule, rule] }),
+    (error) => {
+      const [english, german] = bothTexts(error);
+      assert.equal(error.code, 'UNPROCESSABLE_CONTENT');
+      assert.equal(english, "Rule '$t(x)', rules.1.name: the name '$t(x)' is used twice");
+      assert.match(german, /^Regel „\$t\(x\)“, rules\.1\.name: der Name /);
+      return true;
+    },
+  );
+});
+
+it("translates another gateway's refusal, and quotes it if its code is missing, malformed or unknown", () => {
+  const { message, messageCode } = refusalText('cluster.created', { cause: refusal('no-draft') });
+  const received = (code: unknown) =>
+    bothTexts(quotedText(ACT_ON_MESSAGE.result.parse({ refused: 'unknown', message, messageCode: code })));
+  assert.deepEqual(received(messageCode), [message, 'Der Cluster wurde erstellt. Es gibt keinen Entwurf.']);
+  for (const code of [undefined, { code: 'a', params: { b: null } }, { code: 'refused.later' }])
+    assert.deepEqual(received(code), [message, message]);
+});
+
+it('translates the obstacles to an upgrade', () => {
+  const members = [{ name: 'gw-2', role: 'voter', alive: false, facts: null }];
+  const [found] = obstaclesIn({ members, busy: '' });
+  assert.deepEqual(bothTexts({ message: describeObstacle(found), messageCode: found }), [
+    'gw-2 is not responding',
+    'gw-2 antwortet nicht',
+  ]);
 });
 
 it('declares exactly the placeholders of each text as its facts', () => {

@@ -5,6 +5,7 @@ import type { GatewayRole } from '#domain/cluster/gateway-role.ts';
 import { type Upgrade, type UpgradeCommand, upgradeDecider } from '#domain/cluster/upgrade.ts';
 import {
   commonVersions,
+  describeObstacle,
   type GatewayFacts,
   lacksVersion,
   outdatedGateways,
@@ -223,10 +224,10 @@ describe('the turns of an upgrade', () => {
   it('do not allow a manual downgrade', () => {
     const [member] = surveyOf([new Played('a')]).members;
     const facts = { ...WELL, version: '1.10.0+5.gabc', offers: null };
-    assert.match(lacksVersion({ ...member!, facts }, '1.9.0'), /which is newer/);
+    assert.match(describeObstacle(lacksVersion({ ...member!, facts }, '1.9.0')), /which is newer/);
     assert.equal(lacksVersion({ ...member!, facts }, '1.10.0+6.gdef'), '');
     assert.equal(lacksVersion({ ...member!, facts }, '1.10.0+10.gdef'), '');
-    assert.match(lacksVersion({ ...member!, facts }, '1.10.0+4.gdef'), /which is newer/);
+    assert.match(describeObstacle(lacksVersion({ ...member!, facts }, '1.10.0+4.gdef')), /which is newer/);
   });
 
   it('name a gateway that joined with an older version, but none that is ahead or unresponsive', () => {

@@ -27,6 +27,7 @@ export function fakeUpgrade(
         drain: withoutDrain ? 'pause' : 'hand-over',
       })),
       obstacles: version === '0.2.0' ? [] : [`${version} is not available on gw-2`],
+      obstacleCodes: version === '0.2.0' ? [] : [`${version} is not available on gw-2`],
     }),
     async begin({ version }, by) {
       const { actor, reason, atMs } = by;
