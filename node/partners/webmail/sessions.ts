@@ -11,14 +11,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { SignInMethod } from '#domain/policy/sign-in-methods.ts';
 import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { codeMessageOf, otherMailboxWith, signInOrder } from './find-mailbox.ts';
-import type { FrontEndCalls, SessionHandle } from './front-end/front-end-calls.ts';
-import { linkTarget } from './link-lookup.ts';
+import type { FrontEndCalls, LinkTarget, SessionHandle } from './front-end/front-end-calls.ts';
 import { mailboxCalls } from './mailbox-calls.ts';
 import type { SharedSettings } from './protocol/shared-settings.ts';
 import type { CodeMessage } from './protocol/sign-in-requests.ts';
 import { type SessionChild, startSessionChild } from './session-child.ts';
 import type { Session, SessionDeps } from './session-state.ts';
-import { isOpen, type MailboxRow } from './store/mailbox-rows.ts';
+import { isOpen, isOpenedBy, isReadableBy, type MailboxRow, removalOf } from './store/mailbox-rows.ts';
+import type { MailboxStore } from './store/mailbox-store.ts';
 import { secondFactorOf } from './store/owner-row.ts';
 
 /**
@@ -256,5 +256,36 @@ export function startSessions(deps: SessionDeps): Sessions {
       prestarted.child.kill();
       for (const { process } of sessions.values()) process.kill();
     },
+  };
+}
+
+/**
+ * Finds the message behind a short link, and what the front end needs to know to offer the right sign-in. `session`
+ * is the visitor's current one.
+ */
+async function linkTarget(
+  store: MailboxStore,
+  digest: string,
+  session: Session | undefined,
+): Promise<LinkTarget | null> {
+  const linked = await store.linked(digest);
+  const owner = linked && (await store.mailbox(linked.mailbox));
+  if (!linked || !owner) return null;
+  const { mailbox, row } = linked;
+  const { record, chosen } = owner;
+  const hasAccount = isOpen(owner) && isReadableBy(owner, row);
+  const relation = (): LinkTarget['session'] => {
+    if (session?.state !== 'open') return 'none';
+    if (session.mailbox !== mailbox) return 'other';
+    return isOpenedBy(row, session.methods) ? 'opens' : 'same';
+  };
+  return {
+    item: row.name,
+    card: hasAccount ? (row.link?.card ?? null) : null,
+    isGone: row.goneAtMs !== undefined || removalOf(row) !== null,
+    removal: removalOf(row),
+    hasTwoFactor: secondFactorOf(owner.owner, record.publicKey) !== null,
+    issuedPassword: chosen === null ? { version: record.series, isShort: record.lock === null } : null,
+    session: relation(),
   };
 }

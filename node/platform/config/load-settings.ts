@@ -6,9 +6,11 @@
  * the demo mailbox.
  */
 import { existsSync } from 'node:fs';
+import { isIP } from 'node:net';
 import { join, resolve } from 'node:path';
 import type { SharedValue } from '#domain/admin/setup/shared-settings.ts';
 import { valueAt, valueProblem } from '#domain/kernel/text/yaml-errors.ts';
+import { peersIn } from '#node/platform/auth/peer-list.ts';
 import { isShareable } from './declared-settings.ts';
 import { withoutIgnored } from './ignored-entries.ts';
 import { mergeShared, withCredentials } from './merge-shared.ts';
@@ -16,7 +18,6 @@ import { findOpenRelay } from './never-inside.ts';
 import { TextFileError } from './read-text-file.ts';
 import { readYaml } from './read-yaml.ts';
 import { hasStoredPassword } from './route-passwords.ts';
-import { findServiceConflict } from './service-conflict.ts';
 import { type IgnoredSetting, type Settings, settingsSchema } from './settings.ts';
 import { SettingsError } from './settings-error.ts';
 import { pathsIn, withAbsolutePaths } from './settings-files.ts';
@@ -152,4 +153,45 @@ export function readSettingsText(path: string, name: string): ReturnType<typeof 
     if (error instanceof TextFileError) throw new SettingsError(error.message);
     throw error;
   }
+}
+
+type Path = readonly (string | number)[];
+
+const paths = (names: string): Path[] => names.split(/\s+/).map((name) => name.split('.'));
+
+const LISTENERS = paths(`receive.submission.address web.address web.crl.address portal.address publish.address
+  validate.ocsp.address webmail.address`);
+const OWN = paths(`health.address webmail.linkAddress send.bindAddress send.bindAddress6 cluster.peer.address
+  cluster.peer.advertise cluster.etcd.address cluster.etcd.advertiseHost`);
+
+/**
+ * Finds a setting that uses the service address as if it belonged to this machine. It would work on the gateway that
+ * holds the address, and fail on the other one or after a failover.
+ */
+function findServiceConflict(settings: Settings): { path: Path; problem: string } | null {
+  const { addresses, name } = settings.service;
+  if (addresses.length === 0) return null;
+  const isVirtual = peersIn(addresses.map((cidr) => cidr.replace(/\/.*/, '')));
+  const listeners = [
+    ...settings.receive.listeners.map((_, index) => ['receive', 'listeners', index, 'address']),
+    ...LISTENERS,
+  ];
+  for (const path of [...listeners, ...OWN]) {
+    const value = String(valueAt(settings, path) ?? '');
+    const host = path.at(-1) === 'advertise' ? value.replace(/^\[|\]?:\d+$/g, '') : value;
+    if (host.toLowerCase() === name)
+      return {
+        path,
+        problem: `${host} is also service.name, which leads to either gateway. Use two different names`,
+      };
+    if (!isVirtual(host)) continue;
+    const advice = OWN.includes(path)
+      ? "Use one of this machine's own addresses"
+      : `Use ${isIP(host) === 6 ? '::' : '0.0.0.0'} or this machine's own address in that subnet; both also answer on ${host}`;
+    return {
+      path,
+      problem: `${host} is in service.addresses, so only one gateway has it at a time. ${advice}`,
+    };
+  }
+  return null;
 }

@@ -8,6 +8,8 @@ import { FOLDER_MODE } from '#node/platform/files/modes.ts';
 import { SyncedLines } from '#node/platform/files/synced-lines.ts';
 import {
   behindFlagPath,
+  entryDigest,
+  entryMarks,
   type FindMarks,
   fileSizes,
   isExpired,
@@ -18,10 +20,11 @@ import {
   takeoverFlagPath,
   toEntry,
 } from './mark-files.ts';
-import { MarkTable } from './mark-table.ts';
 
 export const TAKEOVER_WAIT_MS = 5 * MINUTE_MS; // Well above the usual `cluster.takeoverAfterMs`.
 const REFRESH_MS = 50; // Shorter than any reply takes, and long enough not to list the folder for every message.
+
+const LOAD_MAX = 0.75; // The share of used slots above which the table grows.
 
 /** `find` and `add` reject with the code `unavailable` if the disk fails, so that the message waits. */
 export interface MarkStore {
@@ -107,4 +110,40 @@ function throwUnavailable(cause: Error): never {
     cause,
   });
   throw Object.assign(error, { code: 'unavailable' });
+}
+
+/**
+ * A hash table of marks with open addressing. A `Map` would need several times the memory, and ends at 16 million
+ * entries.
+ */
+class MarkTable {
+  /** 0 is a free slot. */
+  #slots = new Float64Array(1024);
+  #count = 0;
+
+  get(digest: number): Marks {
+    return entryMarks(this.#slots[this.#findSlot(digest)]!);
+  }
+
+  add(entry: number): void {
+    const digest = entryDigest(entry);
+    const slot = this.#findSlot(digest);
+    const known = this.#slots[slot]!;
+    this.#slots[slot] = toEntry(digest, entryMarks(known) | entryMarks(entry));
+    if (known === 0) this.#count += 1;
+    if (this.#count > this.#slots.length * LOAD_MAX) this.#grow();
+  }
+
+  #findSlot(digest: number): number {
+    const slots = this.#slots;
+    let slot = digest % slots.length;
+    while (slots[slot] !== 0 && entryDigest(slots[slot]!) !== digest) slot = (slot + 1) % slots.length;
+    return slot;
+  }
+
+  #grow(): void {
+    const entries = this.#slots;
+    this.#slots = new Float64Array(entries.length * 2);
+    for (const entry of entries) if (entry !== 0) this.#slots[this.#findSlot(entryDigest(entry))] = entry;
+  }
 }

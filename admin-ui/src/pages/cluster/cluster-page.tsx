@@ -1,6 +1,6 @@
 /** The cluster's health and members, and the actions for adding members. */
 
-import { Button } from '@mantine/core';
+import { Button, Group } from '@mantine/core';
 import { IconServer2 } from '@tabler/icons-react';
 import { useQuery } from '@tanstack/react-query';
 import { useEffect, useRef, useState } from 'react';
@@ -9,14 +9,14 @@ import { VIEWED_AT } from '#ui/api/past.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import type { ClusterStatus } from '#ui/api/types.ts';
 import { useCan, useSession } from '#ui/auth/use-session.ts';
-import { AddButton, SecondaryButton } from '#ui/components/buttons.tsx';
-import { EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
+import { AddButton, CopyTextButton, SecondaryButton } from '#ui/components/buttons.tsx';
+import { Card, EmptyList, PageHeader, Surface } from '#ui/components/layout.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
+import { BodyText } from '#ui/components/text.tsx';
 import { toast } from '#ui/components/toast.tsx';
 import { AddressCard } from './address-card.tsx';
 import { type ClusterDialog, ClusterDialogs } from './cluster-dialogs.tsx';
 import { ClusterKeyCard } from './cluster-key-card.tsx';
-import { DemoPairCard } from './demo-pair-card.tsx';
 import { DrillCard } from './drill-card.tsx';
 import { EndpointsCard } from './endpoints-card.tsx';
 import { Members } from './members.tsx';
@@ -24,6 +24,11 @@ import { UpgradeCard } from './upgrade-card.tsx';
 
 const REFRESH_MS = 5_000;
 const ACTIVE_POLL_MS = 2_000; // While a member is leaving or being replaced.
+
+const COMMANDS = [
+  { where: 'clone', command: 'npm run pair' },
+  { where: 'installed', command: 'sealgate demo pair' },
+] as const;
 
 export function ClusterPage() {
   const { t } = useTranslation();
@@ -129,4 +134,21 @@ function useCompletionToasts(status: ClusterStatus | undefined): void {
     if (isReplacementOver && !lacksWitness) toast(t('cluster.replace.done', { name: replacement.name }));
     else if (departure && isGone(departure.node)) toast(t('cluster.remove.done', { name: departure.name }));
   }, [status, t]);
+}
+
+/** Points the operator of a standalone gateway to the command that shows a failover. */
+function DemoPairCard() {
+  const { t } = useTranslation();
+  return (
+    <Card title={t('cluster.demoPair.title')} gap="md">
+      <BodyText>{t('cluster.demoPair.text')}</BodyText>
+      {COMMANDS.map(({ where, command }) => (
+        <Group key={where} gap="sm">
+          <BodyText>{t(`cluster.demoPair.${where}`)}</BodyText>
+          <pre className="sg-source sg-surface">{command}</pre>
+          <CopyTextButton text={command} />
+        </Group>
+      ))}
+    </Card>
+  );
 }

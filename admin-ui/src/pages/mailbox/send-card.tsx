@@ -1,5 +1,5 @@
 /** Sends a sample or the user's own message, and reports what the rules did with it. */
-import { Button, Group, Stack } from '@mantine/core';
+import { Button, FileInput, Group, Stack, Textarea, TextInput } from '@mantine/core';
 import { IconPencil, IconSend } from '@tabler/icons-react';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -8,13 +8,15 @@ import { INPUTS } from '#ui/api/input-bounds.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { fileAsBase64 } from '#ui/components/files.ts';
+import { dialogTexts, FormDialog } from '#ui/components/form-dialog.tsx';
 import { Card } from '#ui/components/layout.tsx';
 import { TextLink } from '#ui/components/links.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { Hint, LongText } from '#ui/components/text.tsx';
 import { useAction } from '#ui/components/use-action.ts';
+import { splitList, useForm } from '#ui/components/use-form.ts';
 import { MessageStatusBadge } from '#ui/pages/messages/status-badge.tsx';
-import { ComposeDialog } from './compose-dialog.tsx';
 
 export type SentMessage = Awaited<ReturnType<typeof api.mailbox.send.mutate>>;
 
@@ -89,5 +91,60 @@ function Outcomes({ sent: { spoolId, outcomes } }: { sent: SentMessage }) {
         </Group>
       ))}
     </Stack>
+  );
+}
+
+interface ComposeDialogProps {
+  readonly opened: boolean;
+  onClose(): void;
+  onSent(sent: Awaited<ReturnType<typeof api.mailbox.send.mutate>>): void;
+}
+
+/** A message that the user writes, to see what the rules do with it. */
+function ComposeDialog({ opened, onClose, onSent }: ComposeDialogProps) {
+  const { t } = useTranslation();
+  const form = useForm({
+    from: 'alice@example.org',
+    to: 'hanna@patient.example',
+    subject: '[secure] ',
+    text: '',
+    file: null as File | null,
+  });
+  const send = async (): Promise<void> => {
+    const { file, to, ...message } = form.values;
+    const attachment = file ? { name: file.name, base64: await fileAsBase64(file) } : undefined;
+    onSent(await api.mailbox.send.mutate({ ...message, to: splitList(to), attachment }));
+  };
+  return (
+    <FormDialog
+      {...dialogTexts(t, 'mailbox.compose')}
+      size="lg"
+      opened={opened}
+      onClose={onClose}
+      form={form}
+      invalidates={[trpc.mailbox.list]}
+      onSubmit={send}
+    >
+      <TextInput
+        label={t('mailbox.compose.from')}
+        description={t('mailbox.compose.fromHelp')}
+        {...form.field('from')}
+        required
+      />
+      <TextInput
+        label={t('mailbox.compose.to')}
+        description={t('mailbox.compose.toHelp')}
+        {...form.field('to')}
+        required
+      />
+      <TextInput
+        label={t('mailbox.subject')}
+        {...form.field('subject')}
+        {...INPUTS.mailbox.send.subject}
+        data-autofocus
+      />
+      <Textarea label={t('mailbox.compose.body')} {...form.field('text')} autosize minRows={4} maxRows={12} />
+      <FileInput label={t('mailbox.compose.attachment')} {...form.field('file')} clearable />
+    </FormDialog>
   );
 }

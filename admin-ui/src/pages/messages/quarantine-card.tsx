@@ -1,6 +1,6 @@
 /** The quarantined parts of a message, each with its reason, gateway, structure and actions. */
 
-import { DataList, Stack, Text } from '@mantine/core';
+import { DataList, Group, Stack, Text } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
@@ -14,8 +14,8 @@ import { Card } from '#ui/components/layout.tsx';
 import { ErrorNotice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { BodyText, Fact, Hint, LongText, RowTitle } from '#ui/components/text.tsx';
+import { ActionButtons, quarantineActions, useMessageActions } from './message-actions.tsx';
 import { usePreview } from './preview-dialog.tsx';
-import { QuarantineActions } from './quarantine-actions.tsx';
 
 export function QuarantineCards({ spoolId }: { spoolId: string }) {
   const { t } = useTranslation();
@@ -113,5 +113,18 @@ function Outline({ outline }: { outline: MessageOutline }) {
       </ul>
       {outline.isCut && <BodyText>{t('outline.cut')}</BodyText>}
     </Stack>
+  );
+}
+
+/** The actions on the quarantined parts of a message. */
+function QuarantineActions({ mails: quarantined }: { mails: readonly QuarantineRow[] }) {
+  const actions = useMessageActions();
+  if (!useCan()('queue.actOnHeld')) return null;
+  const target = { id: '', find: () => ({ quarantined }) };
+  return (
+    <Group gap="xs">
+      <ActionButtons actions={actions} offered={quarantineActions(quarantined)} target={target} />
+      {actions.dialog}
+    </Group>
   );
 }

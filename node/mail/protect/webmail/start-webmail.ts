@@ -1,9 +1,19 @@
 /** Starts the webmail tasks of `protect`: publishing the servers to `send`, and importing what they return. */
 
 import { secondCopy } from '#node/cluster/shadow/second-copy.ts';
+import { contactCodes } from '#node/mail/protect/contact/contact-codes.ts';
+import { manageUploadLink, type UploadLinkPorts } from '#node/mail/protect/contact/upload-links.ts';
+import { messageAdmission, openPass } from '#node/mail/protect/contact/visitor-passes.ts';
 import type { ProtectContext } from '#node/mail/protect/context/context.ts';
 import { type FinishSystemMail, systemMailWriter } from '#node/mail/protect/notices/system-mail.ts';
 import { partnerSpool } from '#node/mail/protect/portal-backend/spool-partner-mail.ts';
+import {
+  ADMIT_MESSAGE,
+  CHECK_CONTACT_CODE,
+  MANAGE_UPLOAD_LINK,
+  OPEN_PASS,
+  SEND_CONTACT_CODE,
+} from '#node/partners/webmail/protocol/visitor-requests.ts';
 import type { KeysPort } from '#node/pki/keys/port.ts';
 import type { PdfKeysPort } from '#node/pki/keys/restricted-ports.ts';
 import type { RunningProcess } from '#node/platform/runtime/running-process.ts';
@@ -22,8 +32,7 @@ import { webmailServersJob } from './publish-webmail.ts';
 import { addressCodeHandlers } from './serve-address-codes.ts';
 import { codeHandlers } from './serve-codes.ts';
 import { recallPageHandler } from './serve-recall-page.ts';
-import { serveRequests } from './serve-requests.ts';
-import { visitorHandlers } from './visitor-handlers.ts';
+import { handleRequest, type RequestHandler, serveRequests } from './serve-requests.ts';
 
 interface Deps extends ProtectContext, Pick<HandOverPorts, 'fetch' | 'outbox'> {
   readonly ledger: LedgerPort;
@@ -59,4 +68,16 @@ export async function startWebmail(deps: Deps): Promise<RunningProcess> {
   const shutdown = new ShutdownStack();
   for (const resource of [copies, spool, stopImport, stopServing, publishing]) shutdown.add(resource);
   return shutdown;
+}
+
+/** The gateway's handlers for the requests of the contact page and of upload links. */
+function visitorHandlers(ports: UploadLinkPorts): RequestHandler[] {
+  const codes = contactCodes(ports);
+  return [
+    handleRequest(SEND_CONTACT_CODE, codes.send),
+    handleRequest(CHECK_CONTACT_CODE, codes.check),
+    handleRequest(OPEN_PASS, ({ pass }) => openPass(ports, pass)),
+    handleRequest(ADMIT_MESSAGE, messageAdmission(ports)),
+    handleRequest(MANAGE_UPLOAD_LINK, (params) => manageUploadLink(ports, params)),
+  ];
 }

@@ -5,7 +5,7 @@
  */
 
 import { randomBytes } from 'node:crypto';
-import fastify, { type FastifyInstance } from 'fastify';
+import fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import type { Language } from '#domain/kernel/language.ts';
 import type { MessageHeader } from '#domain/partners/webmail/message-header.ts';
 import type { PasswordLock } from '#domain/partners/webmail/password-lock.ts';
@@ -31,6 +31,7 @@ import {
   VERIFY_CODE,
 } from '#node/partners/webmail/protocol/sign-in-requests.ts';
 import { brandingFor, ownDomainIn } from '#node/partners/webmail/protocol/site-branding.ts';
+import type { Method, Request, Result } from '#node/platform/ipc/port.ts';
 import type { Log } from '#node/platform/runtime/log.ts';
 import { SealedFileError } from '#node/storage/spool/sealed-file.ts';
 import { serveAccount, serveOwnKey, servePassword } from './serve-account.ts';
@@ -39,7 +40,6 @@ import { serveFirstMessage } from './serve-first-message.ts';
 import { serveFolders } from './serve-folders.ts';
 import { serveLockedMessages, withPasswordOnly } from './serve-locked.ts';
 import { replyableMessage, servePdfReplies } from './serve-pdf-replies.ts';
-import { MALFORMED, serveSignInCall } from './serve-sign-in-call.ts';
 import { serveSecondFactor, serveTwoFactorPrompt } from './serve-two-factor.ts';
 import {
   formOf,
@@ -47,6 +47,7 @@ import {
   LANGUAGE_HEADER,
   type Session,
   type SignInForm,
+  type SignInPort,
   type SignInRefusal,
 } from './session.ts';
 import { SESSION_MS_MAX, type SessionParent, type SessionStart } from './session-calls.ts';
@@ -60,6 +61,9 @@ const SECOND_FACTOR_TIMEOUT_MS = 15 * 60_000;
 const GUESSES_MAX = 6;
 const EXIT_DELAY_MS = 500;
 const FORM_BYTES_MAX = 1024 * 1024;
+
+/** A handler returns this to reject its request with status 403. */
+const MALFORMED = Symbol('malformed');
 
 export async function serveSession(config: SessionStart, parent: SessionParent, log: Log): Promise<void> {
   const app: FastifyInstance = fastify({ bodyLimit: FORM_BYTES_MAX });
@@ -246,4 +250,22 @@ export async function serveSession(config: SessionStart, parent: SessionParent, 
     });
   }
   await app.listen({ path: start.socket });
+}
+
+/**
+ * Serves a method of SignInPort as a route of the session process. A signed-in browser can reach these routes through
+ * the proxy, so a handler that is allowed then must validate its request.
+ */
+function serveSignInCall<Name extends Method<SignInPort>>(
+  app: FastifyInstance,
+  method: Name,
+  handle: (
+    request: Request<SignInPort[Name]>,
+    reply: FastifyReply,
+  ) => Promise<Result<SignInPort[Name]> | typeof MALFORMED>,
+): void {
+  app.post(`/${method}`, async ({ body }, reply) => {
+    const result = await handle(body as Request<SignInPort[Name]>, reply);
+    return result === MALFORMED ? reply.code(403).send() : { result };
+  });
 }

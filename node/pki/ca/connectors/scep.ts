@@ -24,15 +24,16 @@ import { requestedIdentity, writeCertificateRequest } from '#node/formats/crypto
 import { nameText } from '#node/formats/crypto/x509/distinguished-name.ts';
 import { mailboxName } from '#node/formats/crypto/x509/issue-certificate.ts';
 import { isCa } from '#node/formats/crypto/x509/mail-usage.ts';
-import type {
-  Connector,
-  EnrolmentPorts,
-  EnrolmentRequest,
-  HttpResponse,
-  IssuerResponse,
+import { basicAuthHeader } from '#node/pki/keys/basic-auth.ts';
+import {
+  type Connector,
+  type ConnectorPorts,
+  type EnrolmentPorts,
+  type EnrolmentRequest,
+  type HttpResponse,
+  type IssuerResponse,
+  shortLine,
 } from './connector.ts';
-import { shortLine } from './connector.ts';
-import { ndesPassword } from './ndes-password.ts';
 import { issued, offeredCertificates, type ScepServer, scepGet, verifyServer } from './scep-server.ts';
 import { attempt, httpsUrl, openSecret, Stopped, send } from './session.ts';
 
@@ -211,3 +212,28 @@ export const scep: Connector = {
       return { kind: 'connected', choices: { fingerprint } };
     }),
 };
+
+/**
+ * One-time challenge passwords from the `mscep_admin` page of Microsoft's Network Device Enrollment Service (NDES).
+ * Each call uses up one place in the server's password cache until the password is used or expires.
+ */
+async function ndesPassword(ports: ConnectorPorts, issuer: ExternalIssuer, url: string): Promise<string> {
+  const headers = await basicAuthHeader(ports.keys, issuer.user);
+  const response = await send(ports, issuer, { method: 'GET', url, headers });
+  const stop = (why: string): Stopped => new Stopped('failed', `no one-time password from NDES: ${why}`);
+  if (response.status === 401) {
+    const allowsBasic = response.headers['www-authenticate']?.some((value) => /\bbasic\b/i.test(value));
+    throw stop(
+      allowsBasic ? 'wrong user name or password' : 'enable Basic authentication for mscep_admin in IIS',
+    );
+  }
+  if (response.status !== 200) throw stop(`HTTP status ${response.status}`);
+  const bytes = Buffer.from(response.bytes);
+  const page = bytes.toString(bytes.includes(0) ? 'utf16le' : 'utf8');
+  // The page is localised. In every language the password is bold, like the thumbprint, which has spaces.
+  const password = [...page.matchAll(/<b>\s*([0-9a-f]{8,})\s*<\/b>/gi)].at(-1)?.[1];
+  if (password) return password;
+  if (/password cache is full/i.test(page)) throw stop('its password cache is full');
+  if (/sufficient permission/i.test(page)) throw stop('the user may not enrol with the certificate template');
+  throw stop('the page shows none');
+}

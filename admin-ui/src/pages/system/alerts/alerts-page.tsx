@@ -1,24 +1,29 @@
 /** The active alerts, the alert channels, and this gateway's alert history. */
 
-import { Stack } from '@mantine/core';
+import { Group, Stack } from '@mantine/core';
 import { useQuery } from '@tanstack/react-query';
 import { useState } from 'react';
 import { useTranslation } from 'react-i18next';
-import type { api } from '#ui/api/client.ts';
+import { api } from '#ui/api/client.ts';
+import { SETTINGS_QUERIES } from '#ui/api/queries.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { useCan } from '#ui/auth/use-session.ts';
-import { AddButton } from '#ui/components/buttons.tsx';
+import { AddButton, RowButton } from '#ui/components/buttons.tsx';
 import { badgeColumn } from '#ui/components/columns.tsx';
+import { dialogTexts, ReasonButton } from '#ui/components/form-dialog.tsx';
 import { PageHeader, Surface } from '#ui/components/layout.tsx';
 import { DataTable } from '#ui/components/lists.tsx';
+import { ErrorNotice } from '#ui/components/notice.tsx';
 import { QueryResult } from '#ui/components/query-result.tsx';
 import { SidePanel } from '#ui/components/side-panel.tsx';
-import { BodyText, LongText, RowTitle, StatusBadge, type Tone } from '#ui/components/text.tsx';
+import { BodyText, Hint, LongText, RowTitle, StatusBadge, type Tone } from '#ui/components/text.tsx';
+import { toast } from '#ui/components/toast.tsx';
 import { AlertLink, AlertList, alertText } from './alert-text.tsx';
 import { type Channel, ChannelDialog, ChannelTable } from './channel.tsx';
-import { LinkAddress } from './link-address.tsx';
 
 const REFRESH_MS = 15_000;
+
+const LINK_REFRESH_MS = 5_000; // A change takes effect after a restart.
 
 export function AlertsPage() {
   const { t } = useTranslation();
@@ -114,5 +119,37 @@ function AlertHistory() {
         </SidePanel>
       )}
     </Surface>
+  );
+}
+
+/** Where links in alerts lead, with an offer to change that to the address in the browser. */
+function LinkAddress() {
+  const { t } = useTranslation();
+  const can = useCan();
+  const { data, error } = useQuery(
+    trpc.alarms.pageUrl.queryOptions(undefined, { refetchInterval: LINK_REFRESH_MS }),
+  );
+  if (!data) return <ErrorNotice error={error} />;
+  const url = location.origin;
+  async function change(reason: string): Promise<void> {
+    const { kind, problem } = await api.settings.changeSystem.mutate({
+      entries: [{ name: 'alarms.pageUrl', value: url }],
+      reason,
+    });
+    if (problem !== '') toast(problem, 'warn');
+    else if (kind === 'restarting') toast(t('settings.restarting.title'));
+  }
+  return (
+    <Group gap="sm">
+      <Hint long>{t('alarms.link.current', { url: data.url })}</Hint>
+      {URL.parse(data.url)?.origin !== url && can('settings.changeSystem') && (
+        <ReasonButton
+          button={<RowButton>{t('alarms.link.action')}</RowButton>}
+          {...dialogTexts(t, 'alarms.link', { url })}
+          onConfirm={change}
+          invalidates={[...SETTINGS_QUERIES, trpc.alarms.pageUrl]}
+        />
+      )}
+    </Group>
   );
 }

@@ -1,18 +1,22 @@
 /** One question of the setup wizard, with its fields and an optional test. */
-import { Button, Group, Stack } from '@mantine/core';
+import { Button, Checkbox, Group, Input, Radio, Stack } from '@mantine/core';
 import { useRef } from 'react';
 import { useTranslation } from 'react-i18next';
 import { api } from '#ui/api/client.ts';
 import { trpc } from '#ui/api/query-client.ts';
 import { SecondaryButton } from '#ui/components/buttons.tsx';
+import { type FieldProps, TextField } from '#ui/components/fields.tsx';
 import { StackForm } from '#ui/components/forms.tsx';
-import { ErrorNotice } from '#ui/components/notice.tsx';
+import { ErrorNotice, Notice } from '#ui/components/notice.tsx';
+import { SelectField } from '#ui/components/select-field.tsx';
+import { timeZonesWith } from '#ui/components/time-zone.ts';
 import { useAction } from '#ui/components/use-action.ts';
 import { type Form, useForm } from '#ui/components/use-form.ts';
 import { Findings } from './findings.tsx';
-import { type Field, fieldsAtFault, type Question, type StepValues } from './question.ts';
-import { QuestionField } from './question-field.tsx';
-import type { StepProps } from './use-setup.ts';
+import { CHECKED, type Field, fieldsAtFault, type Question, type StepValues } from './question.ts';
+import type { SetupState, StepProps } from './use-setup.ts';
+
+const LANGUAGES = ['en', 'de', 'nl', 'fr'];
 
 export function QuestionStep({ question, state, onNext }: StepProps & { question: Question }) {
   const { t } = useTranslation();
@@ -70,4 +74,72 @@ export function QuestionStep({ question, state, onNext }: StepProps & { question
       </Group>
     </StackForm>
   );
+}
+
+interface QuestionFieldProps extends FieldProps<string> {
+  readonly field: Field;
+  readonly state: SetupState;
+  readonly error?: string;
+}
+
+/** One field of a question in the setup wizard. */
+function QuestionField({ field, state, value, onChange, error }: QuestionFieldProps) {
+  const { t, i18n } = useTranslation();
+  const { name, choices = [], isRequired = false } = field;
+  const optionalText = (key: string): string | undefined => (i18n.exists(key) ? t(key) : undefined);
+  if (field.type === 'notice')
+    return <Notice tone={field.tone ?? 'calm'}>{t(`setup.${name}`, { name: state.authority.name })}</Notice>;
+  const texts = { label: t(`setup.field.${name}`), description: optionalText(`setup.help.${name}`) };
+  const input = { ...texts, value, onChange, error };
+  switch (field.type) {
+    case 'heading':
+      return (
+        <Input.Wrapper {...texts} labelElement="div">
+          {null}
+        </Input.Wrapper>
+      );
+    case 'checkbox':
+      return (
+        <Checkbox
+          {...texts}
+          required={isRequired}
+          checked={value === CHECKED}
+          onChange={({ currentTarget }) => onChange(currentTarget.checked ? CHECKED : '')}
+        />
+      );
+    case 'radio':
+      return (
+        <Radio.Group {...input}>
+          <Stack gap="xs" mt="xs">
+            {choices.map((choice) => (
+              <Radio
+                key={choice}
+                value={choice}
+                label={t(`setup.choice.${choice}`)}
+                description={choice === value ? optionalText(`setup.consequence.${choice}`) : undefined}
+              />
+            ))}
+          </Stack>
+        </Radio.Group>
+      );
+    case 'language':
+      return (
+        <SelectField
+          {...input}
+          data={LANGUAGES.map((code) => ({ value: code, label: t(`pdf.language.${code}`) }))}
+        />
+      );
+    case 'timeZone':
+      return <SelectField {...input} data={timeZonesWith(value)} />;
+    case 'text':
+      return (
+        <TextField
+          {...input}
+          required={isRequired}
+          placeholder={field.placeholder}
+          inputMode={name.endsWith('Port') ? 'numeric' : undefined}
+          spellCheck={false}
+        />
+      );
+  }
 }

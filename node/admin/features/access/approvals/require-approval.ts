@@ -11,10 +11,12 @@
  * consumed before `run` starts, and is valid again if `run` is rejected without having changed anything.
  */
 import { createHash, randomUUID } from 'node:crypto';
+import { TRPCError } from '@trpc/server';
 import { accountableActor } from '#domain/admin/api-tokens/api-token.ts';
 import { approvalDecider, approvalStream } from '#domain/admin/approvals/approval.ts';
 import type { ChosenAct, GuardedAct } from '#domain/admin/approvals/approval-policy.ts';
 import { canonicalJson } from '#domain/kernel/canonical-json.ts';
+import { formatOf, LOG_FORMAT_STREAM, logFormatDecider } from '#domain/kernel/log-format.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { AdminContext } from '#node/admin/server/api/context.ts';
 import {
@@ -23,8 +25,12 @@ import {
   type ServiceDeps,
   throwRefusal,
 } from '#node/admin/server/api/service-deps.ts';
-import { metaForStep } from '#node/storage/ledger/execute.ts';
-import { undoUseIfRejected } from './undo-use.ts';
+import { loadState, metaForStep } from '#node/storage/ledger/execute.ts';
+
+const UNDO_FORMAT = formatOf({ kind: 'ApprovalUseUndone', schema: 1 }) ?? 1;
+const EVENTS_MAX = 1000;
+/** What an operator causes merely by being signed in and viewing pages. */
+const INCIDENTAL_STREAM = /^(?:operator-session|disclosure)\//;
 
 export interface GuardedAction {
   readonly act: GuardedAct;
@@ -137,4 +143,46 @@ export async function approvedReason(
     throw new AdminRefusal('not-allowed', 'approvals.approverUnsuitable');
   }
   return `${reason} (agreed by ${approver.actor})`;
+}
+
+/** After a timeout or an internal error, the outcome is unknown. */
+function isRejection(error: unknown): boolean {
+  const cause = error instanceof TRPCError ? (error.cause ?? error) : error;
+  if (cause instanceof AdminRefusal) return cause.code !== 'unavailable' && cause.code !== 'not-writable';
+  return cause instanceof TRPCError && ['FORBIDDEN', 'NOT_FOUND'].includes(cause.code);
+}
+
+async function undoUse(deps: ServiceDeps, approvalId: string, by: Actor): Promise<void> {
+  const { ledger } = deps;
+  // A mere failure must not prevent a downgrade.
+  if ((await loadState(ledger, logFormatDecider, LOG_FORMAT_STREAM)) < UNDO_FORMAT) return;
+  const stream = approvalStream(approvalId);
+  const use = (await ledger.readStream(stream)).at(-1)!;
+  const since = await ledger.read(use.position + 1n, EVENTS_MAX);
+  const mayBePartlyDone =
+    since.length === EVENTS_MAX ||
+    since.some((event) => event.actor === by.actor && !INCIDENTAL_STREAM.test(event.stream));
+  if (mayBePartlyDone) return;
+  await perform(deps, approvalDecider, stream, { type: 'UndoUse', by: by.actor }, metaForStep(by, 'undo'));
+}
+
+/**
+ * Gives an approval back when its action certainly had no effect. In case of doubt it stays used, and its alert stays
+ * too. Call it once the use has been recorded. Settles as `run` does.
+ */
+async function undoUseIfRejected<T>(
+  deps: ServiceDeps,
+  approvalId: string,
+  by: Actor,
+  run: () => Promise<T>,
+): Promise<T> {
+  try {
+    return await run();
+  } catch (error) {
+    if (isRejection(error))
+      await undoUse(deps, approvalId, by).catch(({ message }: Error) =>
+        deps.log.warn({ approvalId, error: message }, 'the approval of a rejected action stays used'),
+      );
+    throw error;
+  }
 }

@@ -1,10 +1,10 @@
 /** Reads custom roles from the read models and changes them through their decider. */
 
-import { customRoleDecider, customRoleStream } from '#domain/admin/operators/role.ts';
-import { ROLE_SPLIT_STREAM, roleSplitDecider } from '#domain/admin/operators/role-split.ts';
+import { customRoleDecider, customRoleStream, isRole } from '#domain/admin/operators/role.ts';
+import { permissionsKept, ROLE_SPLIT_STREAM, roleSplitDecider } from '#domain/admin/operators/role-split.ts';
 import type { Actor } from '#node/admin/server/api/admin-request.ts';
 import { awaitReadModels, perform, type ServiceDeps } from '#node/admin/server/api/service-deps.ts';
-import { roleReview } from './role-review.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 
 export interface OwnRoleRow {
   readonly name: string;
@@ -37,4 +37,73 @@ export function rolesService(deps: ServiceDeps) {
       await perform(deps, customRoleDecider, customRoleStream(name), command, by);
     },
   };
+}
+
+export interface RoleReviewRow {
+  /** `mapping` is a claim value that single sign-on maps to roles. */
+  readonly kind: 'operator' | 'token' | 'role' | 'mapping';
+  readonly name: string;
+  /** A permission such as `change-certificates`. */
+  readonly permission: string;
+  /** `kept`: ends when the split is confirmed. `gained`: added to the User Operator role by the upgrade. */
+  readonly change: 'kept' | 'gained';
+}
+
+export interface RoleReview {
+  readonly isConfirmed: boolean;
+  /** Empty once the split is confirmed. */
+  readonly rows: readonly RoleReviewRow[];
+}
+
+/**
+ * Lists what an administrator should review before confirming the role split after an upgrade
+ * (domain/admin/operators/role-split.ts). `reachesKeys` tells whether a token's scope covers any procedure that the
+ * split concerns.
+ */
+function roleReview(
+  { roleSplit, operators, ownRoles, apiTokens, signIn }: ReadModels,
+  nowMs: number,
+  reachesKeys: (scope: readonly string[]) => boolean,
+): RoleReview {
+  if (roleSplit.isConfirmed) return { isConfirmed: true, rows: [] };
+  const rowsOf = (kind: RoleReviewRow['kind'], name: string, names: readonly string[]): RoleReviewRow[] => {
+    const roles = names.filter(isRole);
+    const permissions = ownRoles.permissionsOf(names);
+    const hadKeys =
+      roles.includes('administrator') ||
+      roles.includes('ca-operator') ||
+      permissions.includes('change-certificates');
+    const gained = roles.includes('user-operator') && !hadKeys ? ['change-certificates'] : [];
+    return [
+      ...permissionsKept(roles, permissions).map((permission) => ({ permission, change: 'kept' as const })),
+      ...gained.map((permission) => ({ permission, change: 'gained' as const })),
+    ].map((row) => ({ kind, name, ...row }));
+  };
+  const rolesByActor = new Map(
+    [...operators.all()].map((item) => [
+      `operator/${item.operatorId}`,
+      [...item.roles, ...(item.ownRoles ?? [])],
+    ]),
+  );
+  const tokens = [...apiTokens.all()].filter(
+    ({ status, makerDisabled, facts }) =>
+      status !== 'revoked' && !makerDisabled && nowMs < facts.until && reachesKeys(facts.scope),
+  );
+  const { provider } = signIn.settings;
+  const mappings = Map.groupBy(provider?.rolesClaim ? provider.roles : [], ({ value }) => value);
+  const rows = [
+    ...[...rolesByActor].flatMap(([actor, names]) =>
+      rowsOf('operator', actor.replace('operator/', ''), names),
+    ),
+    ...tokens.flatMap(({ facts }) => rowsOf('token', facts.tokenId, rolesByActor.get(facts.maker) ?? [])),
+    ...[...ownRoles.all.keys()].flatMap((name) => rowsOf('role', name, [name])),
+    ...[...mappings].flatMap(([value, items]) =>
+      rowsOf(
+        'mapping',
+        value,
+        items.map(({ role }) => role),
+      ),
+    ),
+  ];
+  return { isConfirmed: false, rows };
 }

@@ -1,11 +1,17 @@
 /** Runs the configuration check for the published rules or for a planned state, and reports its findings as alerts. */
+
+import { X509Certificate } from 'node:crypto';
+import { isIP } from 'node:net';
 import {
   type ConfigurationFacts,
   checkConfiguration,
   FINDING_ITEMS,
   type Finding,
   type SenderDomain,
+  type ServerProblem,
+  type Site,
 } from '#domain/admin/configuration-check/configuration-check.ts';
+import { hostKey } from '#domain/admin/system/shared-certificates.ts';
 import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
 import { issuerOfAddress } from '#domain/pki/certificates/external-issuers.ts';
 import type { RuleSet } from '#domain/policy/rule-set.ts';
@@ -15,11 +21,14 @@ import { DEMO_PARTNER, DEMO_PARTNER_PGP } from '#node/mail/demo/demo-material.ts
 import { rowFinder } from '#node/mail/routing/mailer-table.ts';
 import { templateOfDomain } from '#node/partners/page-kit/branding.ts';
 import { PUBLIC_PROTOCOLS, publicSigners } from '#node/pki/keyring/public-signers.ts';
+import { readPemFile } from '#node/platform/config/read-text-file.ts';
 import type { Settings } from '#node/platform/config/settings.ts';
+import { isLoopback } from '#node/platform/config/written-settings.ts';
+import { hasPublicRoot } from '#node/platform/fetch/public-cas.ts';
 import type { ReadModels } from '#projections/read-models.ts';
-import { serverProblem } from './server-problem.ts';
 
 type Deps = Pick<ServiceDeps, 'models' | 'settings' | 'nowMs'>;
+type ServerDeps = Pick<Deps, 'models' | 'settings'>;
 
 export interface ConfigurationFinding extends Alert {
   /** The item of the go-live checklist that lists it. */
@@ -175,4 +184,46 @@ function samplePartners({ certificates, partnerKeys, reach }: ReadModels): strin
         status !== 'distrusted' && isSample(importedBy, `openpgp/${fingerprint}`),
     );
   return [...(hasCertificate ? [DEMO_PARTNER] : []), ...(hasKey ? [DEMO_PARTNER_PGP] : [])];
+}
+
+/**
+ * Checks whether the gateway's own portal or webmail server can answer a recipient's browser. Null if it can, or if
+ * the site may be served by another machine or through a proxy.
+ */
+function serverProblem(deps: ServerDeps, site: Site, host: string): ServerProblem | null {
+  const { models, settings } = deps;
+  const listener = settings[site];
+  // In a cluster, another gateway may run the portal.
+  if (!listener) return site === 'portal' && models.gateways.members.length < 2 ? 'off' : null;
+  if (site === 'webmail' && (settings.webmail?.builtIn === false || hasSeparateWebmailServer(deps)))
+    return null;
+  const { address, behindTls, trustedProxies, proxyProtocol = [], tlsCertificate } = listener;
+  if (behindTls || trustedProxies.length > 0) return null;
+  if (isLoopback(address) && proxyProtocol.length === 0) return 'loopback';
+  const sharedChain = (server: string) => models.sharedCertificates.of(server).certificate?.chain;
+  const shared = sharedChain(site);
+  if (tlsCertificate === undefined && shared === undefined) return 'noCertificate';
+  let presented: string | undefined;
+  try {
+    presented = [sharedChain(hostKey(site, host)), tlsCertificate && readPemFile(tlsCertificate), shared]
+      .filter((pem) => pem !== undefined)
+      .find((pem) => covers(new X509Certificate(pem), host));
+  } catch {
+    return null; // An invalid file raises the alert `setting-ignored`.
+  }
+  if (presented === undefined) return 'mismatch';
+  return hasPublicRoot(presented) ? null : 'untrusted';
+}
+
+function hasSeparateWebmailServer({ models, settings }: ServerDeps): boolean {
+  const ownHost = settings.webmail?.linkHost ?? settings.hostname;
+  return models.webmail.servers().some(({ isBuiltIn, host }) => !isBuiltIn && host !== ownHost);
+}
+
+function covers(certificate: X509Certificate, host: string): boolean {
+  const address = host.replace(/^\[|\]$/g, '');
+  const match = isIP(address)
+    ? certificate.checkIP(address)
+    : certificate.checkHost(host, { subject: 'never' });
+  return match !== undefined;
 }

@@ -2,6 +2,7 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { availableParallelism, freemem, loadavg, totalmem, uptime } from 'node:os';
+import { isDeepStrictEqual } from 'node:util';
 import type { RunLevel } from '#domain/admin/system/machine-events.ts';
 import type { StatusService } from '#node/admin/features/monitoring/status/status-types.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
@@ -11,11 +12,14 @@ import { readCounts } from '#node/cluster/shadow/counts-file.ts';
 import { lastHolder } from '#node/host/supervisor/process-lock.ts';
 import type { ProcessName } from '#node/host/supervisor/process-table.ts';
 import { supervisorClient } from '#node/host/supervisor/supervisor-client.ts';
+import { passwordTarget } from '#node/platform/config/merge-shared.ts';
+import { storedPasswordFile } from '#node/platform/config/route-passwords.ts';
+import { parseHost } from '#node/platform/config/written-settings.ts';
+import { writeDurable } from '#node/platform/files/write-durable.ts';
 import { readLogLevel, writeLogLevel } from '#node/platform/levels/log-level.ts';
 import { readRunLevel, writeRunLevel } from '#node/platform/levels/run-level.ts';
 import { type RecordDeps, recordAction, unrecordedActions } from './action-record.ts';
-import { storeRoutePassword } from './store-route-password.ts';
-import type { MachineRequest, MachineState } from './system-types.ts';
+import type { MachineRequest, MachineState, RoutePassword } from './system-types.ts';
 
 const countIn = (folder: string): number => (existsSync(folder) ? readdirSync(folder).length : 0);
 
@@ -108,3 +112,16 @@ export const systemAlerts =
     if (count > 0) alerts.push(createAlert('amber', 'acts-unrecorded', { number: count }));
     return alerts;
   };
+
+/** Stores the password of a route on this host. */
+function storeRoutePassword(deps: RecordDeps, request: RoutePassword, by: Actor): Promise<void> {
+  const { host, otherHosts = [], port, tls, user, password } = request;
+  const { data, send } = deps.settings;
+  if ([host, ...otherHosts].some((name) => /^\s*mx:/i.test(name) || parseHost(name) === null))
+    throw new AdminRefusal('malformed', 'host.routeNeedsServer');
+  const route = { domain: '*', host, otherHosts, port, tls, user };
+  if (send.credentials?.some((row) => isDeepStrictEqual(passwordTarget(row), passwordTarget(route))))
+    throw new AdminRefusal('not-allowed', 'host.passwordInFile');
+  writeDurable(storedPasswordFile(data, route), password);
+  return recordAction(deps, { type: 'RoutePasswordSet', host, user }, by);
+}

@@ -1,8 +1,12 @@
 /** Reads and changes `sealgate.yaml` and the cluster's shared settings for the admin server. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { parse } from 'yaml';
 import { settingsDecider, settingsStream } from '#domain/admin/setup/settings-record.ts';
 import type { SharedSettings } from '#domain/admin/setup/shared-settings.ts';
+import { valueAt } from '#domain/kernel/text/yaml-errors.ts';
+import { builtInServerName } from '#domain/partners/webmail/built-in-server.ts';
+import { requireOtherCopy } from '#node/admin/features/partners/webmail/only-copy.ts';
 import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import { quotedText } from '#node/admin/server/api/refusal-text.ts';
 import { type ServiceDeps, throwRefusal } from '#node/admin/server/api/service-deps.ts';
@@ -17,7 +21,6 @@ import { loadState } from '#node/storage/ledger/execute.ts';
 import { type SettingsApplier, versionOf } from './apply-settings.ts';
 import type { ClusterSettings } from './cluster-settings.ts';
 import { overriddenIn } from './compare-gateways.ts';
-import { guardMailboxes } from './guard-mailboxes.ts';
 import { effectiveValue } from './host-parts.ts';
 import { type ChangePlan, defaultScope, isMember, planChange, type RequestedChange } from './plan-change.ts';
 import { entriesOf, withoutPasswords } from './settings-entries.ts';
@@ -141,4 +144,23 @@ export function settingsService(
       return plan.requested.length > 0 ? { ...outcome, overridden } : outcome;
     },
   };
+}
+
+/**
+ * Refuses a change of the settings that would turn off the only webmail servers that hold the mailboxes. Errs on the
+ * safe side: a value for a site, or the removal of an override, counts for every gateway that it may affect.
+ */
+async function guardMailboxes(deps: ServiceDeps, { draft, values }: ChangePlan): Promise<void> {
+  const { settings, models } = deps;
+  const scopes = values
+    .filter(({ name, value }) => name === 'webmail' && valueAt(parse(value), ['builtIn']) !== true)
+    .map(({ scope }) => scope);
+  if (settings.webmail?.builtIn && !draft.settings.webmail?.builtIn) scopes.push(`gateway:${settings.node}`);
+  const covers = (scope: string, server: string): boolean =>
+    !scope.startsWith('gateway:') || builtInServerName(scope.slice('gateway:'.length)) === server;
+  const leaving = models.webmail
+    .servers()
+    .filter(({ name, isBuiltIn }) => isBuiltIn && scopes.some((scope) => covers(scope, name)))
+    .map(({ name }) => name);
+  if (leaving.length > 0) await requireOtherCopy(deps, leaving, 'sealgate webmail disable --force');
 }

@@ -5,15 +5,26 @@ import { inflateRawSync } from 'node:zlib';
 import { BATCH_BYTES_MAX, BATCH_EVENTS_MAX } from '#consensus/event-log.ts';
 import { peopleListStream } from '#domain/users/people-list.ts';
 import {
+  NAME_CHARACTERS_MAX,
+  type PersonCommand,
+  personDecider,
+  personStream,
+} from '#domain/users/person.ts';
+import {
   attentionOf,
   type ImportRow,
   SEAT_OUTCOMES,
   type SeatOutcome,
 } from '#node/admin/features/users/users/import-rows.ts';
-import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
-import { awaitReadModels, type ServiceDeps, toRefusal } from '#node/admin/server/api/service-deps.ts';
-import { appendWithRetry } from '#node/storage/ledger/execute.ts';
-import { isErased, seatGiver } from './import-seats.ts';
+import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.ts';
+import {
+  awaitReadModels,
+  refusal,
+  type ServiceDeps,
+  toRefusal,
+} from '#node/admin/server/api/service-deps.ts';
+import { appendWithRetry, execute, metaForStep } from '#node/storage/ledger/execute.ts';
+import type { ReadModels } from '#projections/read-models.ts';
 import type { FileImport, ImportRequest } from './import-types.ts';
 import type { FileJob, FilePlan, PlannedRow } from './plan-file.ts';
 import { type ListModels, planInWorker } from './plan-in-worker.ts';
@@ -94,3 +105,55 @@ async function recordList(
     await awaitReadModels(deps);
   }
 }
+
+type SeatResult = Pick<ImportRow, 'seat'> & { readonly note?: string };
+
+const ERASED =
+  'This address was erased, so it gets no seat. Remove it from the file, or add the user individually.';
+
+type SeatModels = Pick<ReadModels, 'people' | 'erasures'>;
+
+/** False once an operator has added the user again. */
+const isErased = ({ people, erasures }: SeatModels, address: string): boolean =>
+  erasures.lastOf(address) !== null && people.stateOf(address).status !== 'enrolled';
+
+/**
+ * Gives the users of an imported file their seats, or predicts the outcome. Returns a function to be called for each
+ * row, in order. `by` is null for a preview.
+ */
+function seatGiver(
+  { models, ledger }: Pick<ServiceDeps, 'ledger'> & { readonly models: SeatModels },
+  isInScope: (address: string) => boolean,
+  by: Actor | null,
+): (row: PlannedRow) => Promise<SeatResult> {
+  const { people } = models;
+  const seen = new Set<string>();
+  return async ({ kind, address, name }) => {
+    if (kind !== 'user' && kind !== 'disabled' && kind !== 'sign-in-name') return { seat: null };
+    const domain = isInScope(address) ? people.domainOf(address) : null;
+    if (!domain) return { seat: 'external' };
+    if (seen.has(address)) return { seat: 'repeated' };
+    const person = people.stateOf(address);
+    if (kind !== 'user' && person.status !== 'enrolled') return { seat: kind };
+    if (isErased(models, address)) return { seat: 'refused', note: ERASED };
+    const at = by?.atMs ?? 0;
+    const isRename = person.status === 'enrolled' && !person.link && isDamaged(person.name) && isUsable(name);
+    const command: PersonCommand = isRename
+      ? { type: 'ChangePerson', name, language: person.language, at }
+      : { type: 'EnrolPerson', address, name, language: domain.settings.language, at };
+    const predicted = personDecider.decide(command, person);
+    if (predicted.kind !== 'refused') seen.add(address);
+    const done =
+      by && predicted.kind !== 'refused' && predicted.events.length > 0
+        ? await execute(ledger, personDecider, personStream(address), command, metaForStep(by, address))
+        : predicted;
+    if (done.kind === 'refused') return { seat: 'refused', note: refusal(done.refusal).message };
+    if (done.events.length === 0) return { seat: 'present' };
+    if (isRename) return { seat: 'renamed' };
+    return { seat: person.status === 'removed' ? 'restored' : 'added' };
+  };
+}
+
+/** Question marks are left by an earlier export in ASCII. */
+const isDamaged = (name: string): boolean => name === '' || name.includes('?');
+const isUsable = (name: string): boolean => !isDamaged(name) && [...name].length <= NAME_CHARACTERS_MAX;

@@ -2,6 +2,7 @@
 
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { NewEvent } from '#consensus/event-log.ts';
+import { symbolTable } from '#domain/kernel/text/symbol-table.ts';
 import { entryKey, isSameEntry, type ListEntry } from '#domain/users/list-entry.ts';
 import { peopleListDecider, peopleListStream } from '#domain/users/people-list.ts';
 import type { ImportRow } from '#node/admin/features/users/users/import-rows.ts';
@@ -9,7 +10,6 @@ import { type Actor, AdminRefusal } from '#node/admin/server/api/admin-request.t
 import { refusal } from '#node/admin/server/api/service-deps.ts';
 import { metaForStep, toNewEvent } from '#node/storage/ledger/execute.ts';
 import { DirectoryProjection, type ImportedList } from '#projections/directory.ts';
-import { entryCompactor } from './compact-entries.ts';
 import type { ImportPreview } from './directory-types.ts';
 import type { FileDescription, ImportRequest } from './import-types.ts';
 import {
@@ -199,4 +199,36 @@ function eventsOf(
     }
   }
   return events;
+}
+
+/**
+ * Keeps list entries in a third of their usual memory, while a large file is compared with the lists. Returns a
+ * function that converts an entry. The result's fields are getters, so it cannot be spread or cloned.
+ */
+function entryCompactor(): (entry: ListEntry) => ListEntry {
+  const { encode, decode } = symbolTable();
+
+  class CompactEntry implements ListEntry {
+    readonly name: string;
+    readonly #also: string;
+    readonly #attributes: string;
+    readonly #groups: string;
+
+    constructor({ name, also, attributes, groups }: ListEntry) {
+      this.name = name;
+      this.#also = JSON.stringify(also);
+      this.#attributes = encode(Object.entries(attributes).map((pair) => JSON.stringify(pair)));
+      this.#groups = encode(groups);
+    }
+    get also(): string[] {
+      return JSON.parse(this.#also);
+    }
+    get attributes(): ListEntry['attributes'] {
+      return Object.fromEntries(decode(this.#attributes).map((pair) => JSON.parse(pair)));
+    }
+    get groups(): string[] {
+      return decode(this.#groups);
+    }
+  }
+  return (entry) => new CompactEntry(entry);
 }

@@ -3,7 +3,6 @@
 import { isTypeName } from '#domain/users/cell-values.ts';
 import { AdminRefusal } from '#node/admin/server/api/admin-request.ts';
 import type { TableRow } from '#node/admin/server/api/read-table.ts';
-import { cleanCells } from './clean-cells.ts';
 import type { ColumnRole } from './column-headers.ts';
 import type { FileDescription, ListFile } from './import-types.ts';
 import { importWarnings, type Warn } from './import-warnings.ts';
@@ -12,6 +11,16 @@ import { openTable } from './open-table.ts';
 import { kindOf, type ReadList, readTable } from './read-list.ts';
 import type { ReadOptions, ReadRow } from './read-users.ts';
 import { type Column, HEAD_ROWS, hasRole, isList, layoutOf, type TableLayout } from './table-layout.ts';
+
+const ADDRESS_ROLES: readonly ColumnRole[] = ['address', 'aliases', 'sign-in-name'];
+
+/** Soft hyphens, zero-width spaces and direction marks. Joiners are part of the spelling in Persian and Indic scripts. */
+const INVISIBLE =
+  /[\u00ad\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069\ufeff]|(?<=^|[\p{ASCII}\p{Script=Latin}])(?:\u200c|\u200d)+/gu;
+/** csvde writes non-ASCII text as hex. */
+const HEX_VALUE = /(?<=X')(?:[0-9a-f]{2})+(?=')/g;
+/** Excel's prefix for text. It does not match `o'brien@example.org` or `'jo@example.org'`. */
+const TEXT_PREFIX = /^\s*'(?=[^\s@]+@[^\s;|,']+(?:$|[\s;|,]))/;
 
 export interface ReadFile extends ReadList {
   readonly rows: readonly ReadRow[];
@@ -107,4 +116,31 @@ function checkSwallowedRows(rows: readonly TableRow[], warn: Warn): void {
   for (const { line, cells } of rows)
     if (cells.some((cell) => cell.includes('\n') && cell.split('\n').slice(1).some(isRow)))
       warn('swallowedRows', { line });
+}
+
+function withoutInvisible(cell: string): string {
+  if (cell.includes("X'"))
+    return cell.replace(INVISIBLE, '').replace(HEX_VALUE, (hex) => {
+      const text = Buffer.from(hex, 'hex').toString();
+      const visible = text.replace(INVISIBLE, '');
+      return visible === text ? hex : Buffer.from(visible).toString('hex');
+    });
+  return /[^\x00-\x7f]/.test(cell) ? cell.replace(INVISIBLE, '') : cell;
+}
+
+/**
+ * Removes the characters that people do not see in a spreadsheet, but that would keep a value from matching a rule.
+ */
+function cleanCells({ line, cells }: TableRow, layout: TableLayout, warn: Warn): TableRow {
+  const clean = (cell: string, index: number): string => {
+    const column = layout.columns[index];
+    if (!column || column.role === 'ignore') return cell;
+    const isAddress = ADDRESS_ROLES.includes(column.role);
+    const visible = isAddress ? cell : withoutInvisible(cell);
+    if (visible !== cell) warn('invisibleCharacters', { line, column: column.title });
+    const bare = isAddress || column.role === 'members' ? visible.replace(TEXT_PREFIX, '') : visible;
+    if (bare !== visible) warn('textPrefix', { line, column: column.title });
+    return bare;
+  };
+  return { line, cells: line > layout.headerLine ? cells.map(clean) : cells };
 }
